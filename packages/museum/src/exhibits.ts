@@ -28,6 +28,7 @@ import { quorumExhibits } from "./roles/proposer-quorums.ts";
 import { sleepExhibits } from "./roles/sleep.ts";
 import { stallExhibits } from "./roles/stalls.ts";
 import { valueExhibits } from "./roles/proposer-values.ts";
+import { readIndexExhibits } from "./roles/read-indexes.ts";
 import { readExhibits } from "./roles/reads.ts";
 import { reconfigurationExhibits } from "./roles/reconfiguration.ts";
 import { administrationExhibits } from "./roles/administration.ts";
@@ -51,6 +52,7 @@ const all: readonly Exhibit[] = [
   ...valueExhibits,
   ...learnerExhibits,
   ...readExhibits,
+  ...readIndexExhibits,
   ...leaseExhibits,
   ...electionExhibits,
   ...stallExhibits,
@@ -89,7 +91,7 @@ const all: readonly Exhibit[] = [
 /** A directed search leaves out everything that its options do not ask for, because that would only delay it. */
 function directed(options: NonNullable<Exhibit["options"]>): NonNullable<Exhibit["options"]> {
   const plain = { locksAndWatches: false, leasesAndTransactions: false, cornerCases: false, longValues: false };
-  return { ...(options.faults === undefined && { membersChange: false }), ...plain, ...options };
+  return { ...(options.faults === undefined && { membersChange: false }), ...plain, separateNodes: false, ...options };
 }
 
 /** The exhibits in the order of a tour: first the roles of the protocols, then storage and clients. */

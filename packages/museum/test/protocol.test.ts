@@ -20,7 +20,9 @@ describe("a patched role", () => {
         new PatchedRole(new multi.Acceptor(configuration, node, clock), () => ({})),
       learner: (learner) => new PatchedRole(learner, () => ({ step: (from, message, step) => step(from, message) })),
     });
-    for (const seed of [1, 2, 3]) expect(patched.run({ seed }).hash).toBe(multiWith({}).run({ seed }).hash);
+    // A patched acceptor of a separate node syncs at once, and keeps its values in memory.
+    for (const options of [1, 2, 3].map((seed) => ({ seed, separateNodes: false })))
+      expect(patched.run(options).hash).toBe(multiWith({}).run(options).hash);
   });
 
   test("changes the input and output of the role, and leaves the output of others unchanged", () => {

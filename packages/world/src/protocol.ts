@@ -4,7 +4,9 @@
  */
 import { addressOf } from "@synod/protocol";
 import type { Address, Clock, Layout, NodeRole, Random, RoleMachine, Seals, Timing } from "@synod/protocol";
-import type { Backing, Front, HostedActor, RoleRecovered } from "@synod/driver/internal";
+import type { ServiceMessage, StaleRead } from "@synod/protocol";
+import type { Session } from "@synod/client";
+import type { Backing, Front, Host, HostedActor, RoleRecovered } from "@synod/driver/internal";
 import type { StateMachine } from "@synod/machines";
 import type { FileLayer, Log, StorageError } from "@synod/storage";
 import type { History, Model } from "@synod/linearizability";
@@ -41,6 +43,8 @@ export interface Setting {
   readonly isMild: boolean;
   /** Whether clients write values from 1 KiB to the limit. */
   readonly longValues: boolean;
+  /** Whether nodes run as they do on separate machines. */
+  readonly separateNodes: boolean;
   /**
    * Whether some clients hold locks and watch keys, for protocols that support it; the protocol draws it if it is
    * undefined.
@@ -80,6 +84,10 @@ export interface Life {
   readonly lied: (lie: keyof Lies) => void;
   /** Stops the node for good. */
   readonly leaves: () => void;
+  /** The host of the role's process, which may also run a session. */
+  readonly host: Pick<Host<ServiceMessage | StaleRead>, "attach" | "send" | "wake">;
+  /** Registers a function that is called when the process ends. */
+  readonly atEnd: (ended: () => void) => void;
 }
 
 /** Observes all roles from outside. */
@@ -125,12 +133,16 @@ export function personAddress(index: number): Address {
   return addressOf("client", firstPerson + index);
 }
 
+export type Calls = Pick<Session, "submitCommand" | "submitQuery">;
+
 /** The parts of the world that a client may use. */
 export interface PersonSurroundings<Message> {
   /** Its first address. */
   readonly address: Address;
   readonly randomness: Randomness;
   readonly send: (to: Address, message: Message) => void;
+  /** Set for a client that lets a node make its calls, as a client of etcd does. */
+  readonly throughNode?: Calls | undefined;
   /** Returns as a new client and gets its address. Messages to the old client are lost. */
   readonly move: () => Address;
   /** Requests a turn. */
@@ -260,6 +272,8 @@ export interface SimulatedProtocol<Message extends { readonly kind: string }, En
   readonly staysAvailable?: true;
   /** Whether some of its runs have long values. */
   readonly takesLongValues?: true;
+  /** Whether its nodes work differently on separate machines. Some of its runs then have such nodes. */
+  readonly hasSeparateNodes?: true;
   /** Creates the protocol's own state machine, if it replicates one. */
   readonly newMachine?: () => StateMachine;
   /** The smallest number of nodes for a run with lying nodes; undefined for protocols that tolerate none. */

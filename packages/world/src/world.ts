@@ -2,7 +2,7 @@
  * The simulated world: the nodes of a cluster with their real roles, drivers, codec and log format, and its clients.
  * Time, the network and the disks are simulated.
  */
-import { addressOf, nodeOf, roleOf, showAddress, timing, type Address } from "@synod/protocol";
+import { addressOf, homeOf, nodeOf, roleOf, showAddress, timing, type Address } from "@synod/protocol/internal";
 import { attentive, sparing } from "@synod/driver/internal";
 import type { StorageError } from "@synod/storage";
 import type { Endpoint } from "@synod/transports";
@@ -50,6 +50,9 @@ export interface WorldOptions<Message extends { readonly kind: string }, Entry e
 
 const arrivalKind = 2;
 const syncKind = 3;
+
+/** The queue to the state thread of a separate node. It is short, so that a pause fills it. */
+const stateQueueFrames = 8;
 
 /** How long a process that stopped because of its disk stays down. */
 const restartDelaysMilliseconds = [0, 50, 400, 2000];
@@ -181,10 +184,13 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
     for (const person of this.people) person.finish();
   }
 
-  readonly #route = (address: Address): Endpoint =>
-    this.#options.machines.placement === "role" || roleOf(address) === "client"
-      ? address
-      : addressOf(this.#options.cast.rolesOf(nodeOf(address))[0] ?? "proposer", nodeOf(address));
+  readonly #route = (address: Address): Endpoint => {
+    const { cast, machines } = this.#options;
+    const [role, node] = [roleOf(address), homeOf(address)];
+    if (role === "client") return node === 0 ? address : this.#route(addressOf("learner", node));
+    if (machines.placement === "role" || machines.placement === role) return address;
+    return addressOf(cast.rolesOf(node)[0] ?? "proposer", node);
+  };
 
   readonly #sent = (from: Address, to: Address, message: Message): void => {
     this.bytes.sent(from, message);
@@ -211,13 +217,11 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
       },
     });
     const roles = ownRoles.map((role) => ({ role, address: addressOf(role, node) }));
-    const groups = machines.placement === "role" ? roles.map((role) => [role]) : [roles];
     const processes = new Map<string, Process<Message, Entry, Delivery>>();
-    for (const group of groups) {
-      const [first] = group;
-      if (first === undefined) continue;
-      const process = this.#newProcess(first.address, group, disk);
-      processes.set(first.role, process);
+    // Faults select a process by its place. With the learner first, those that aim at an acceptor or a learner still hit it.
+    for (const { role, address } of machines.placement === "learner" ? roles.toReversed() : roles) {
+      const group = roles.filter((each) => this.#route(each.address) === address);
+      if (group.length > 0) processes.set(role, this.#newProcess(address, group, disk));
     }
     this.#victims.set(node, this.#newVictim(node, disk, processes));
   }
@@ -228,9 +232,11 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
     disk: NodeDisk,
   ): Process<Message, Entry, Delivery> {
     const { protocol, cast, machines, randomness, lived } = this.#options;
-    const who = machines.placement === "role" ? showAddress(endpoint) : `node ${nodeOf(endpoint)}`;
+    const isStateThread = machines.placement === "learner" && roleOf(endpoint) === "learner";
+    const names =
+      machines.placement === "node" ? [`node ${nodeOf(endpoint)}`] : roles.map(({ address }) => showAddress(address));
     const process = new Process<Message, Entry, Delivery>(
-      { endpoint, roles, disk },
+      { endpoint, roles, disk, queueFrames: isStateThread ? stateQueueFrames : Infinity },
       {
         protocol,
         codec: this.#codec,
@@ -241,13 +247,14 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
         fingerprint: this.#fingerprint,
         randomness,
         keys: this.#keys,
+        reached: this.#options.reached,
         lies: this.lies,
         lied: (lie) => this.faults.count(lieNames[lie]),
         signingMicroseconds: machines.signingMicroseconds,
         patience: (machines.sparing && protocol.seals === undefined ? sparing : attentive)(cast.timing ?? timing),
         route: this.#route,
         sent: this.#sent,
-        lived: (what) => lived?.(who, what),
+        lived: (what) => names.forEach((who) => lived?.(who, what)),
         opened: (opener, frame, refused) => this.#opened(opener, frame, refused),
         began: (address, recovered) => this.#harm.began(address, recovered, disk),
         mayStart: (node) => !this.#later.has(node) && !this.#left.has(node),

@@ -56,7 +56,7 @@ test("seed 6 of derecho, with lost disks and crashes: a node with an empty log w
 
 test("seed 1798230215439 of cheap: a removed node led the former members, and the checker took the real leader for deposed", () => {
   const only = [3, 4, 6, 11, 13, 14, 15, 16, 17, 19, 21];
-  const { violation, reached } = simulate({ protocol: "cheap", seed: 1798230215439, only });
+  const { violation, reached } = simulate({ protocol: "cheap", seed: 1798230215439, only, separateNodes: false });
   expect(violation).toBeUndefined();
   expect(reached["transfer-leader-done"]).toBe(1);
 });

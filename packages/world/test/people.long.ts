@@ -6,7 +6,13 @@ import { newMultiProtocol } from "../src/protocols/multi/multi.ts";
 
 const seeds = [1, 2, 3, 4, 5, 6];
 /** Only clients that read and write keys. Other clients send further requests, some of them without a session. */
-const usual = { nodes: 3, locksAndWatches: false, leasesAndTransactions: false, cornerCases: false };
+const usual = {
+  nodes: 3,
+  locksAndWatches: false,
+  leasesAndTransactions: false,
+  cornerCases: false,
+  separateNodes: false,
+};
 
 const byFault = new Map<string, readonly Run[]>();
 

@@ -14,7 +14,8 @@ test.each(usualFaults)("%s occurs when requested", (name) => {
   let runs = 0;
   // More clients would take longer, and change nothing about the faults.
   for (let seed = 1; seed <= 10 && runs < 3; seed++) {
-    if ((simulate({ seed, nodes: 3, people: 1, faults: [name] }).faults[name] ?? 0) > 0) runs += 1;
+    if ((simulate({ seed, nodes: 3, people: 1, separateNodes: false, faults: [name] }).faults[name] ?? 0) > 0)
+      runs += 1;
   }
   expect(runs).toBe(3);
 });

@@ -48,6 +48,7 @@ export function newSmallWorld(
       cornerCases: false,
       isMild: false,
       longValues: false,
+      separateNodes: false,
     }),
     machines: {
       placement,

@@ -136,6 +136,7 @@ const bugsLeftOut: Readonly<Partial<Record<string, string>>> = {
       ...["age-from-arrival", "confirmed-for-ever", "deposed-confirmed", "heartbeats-numbered-again"],
       ...["lease-forgotten", "lease-of-a-late-timer", "lease-of-the-newest-heartbeat", "lease-without-margin"],
       ...["promise-in-a-lease", "read-before-recovery", "read-not-awaited", "stale-read", "reads-commute"],
+      ...["index-before-recovery", "index-of-a-deposed-leader"],
     ],
     noReads,
   ),

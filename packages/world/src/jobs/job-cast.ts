@@ -59,7 +59,7 @@ export function jobCast(setting: Setting, machines: readonly MachineDefinition[]
   const queue = new QueueChecker(report, skewMs);
   const schedule = new ScheduleChecker(report, everyMs, skewMs);
   const reached = (name: string): void => setting.reached.count(name);
-  const shared = { access: accessOf(() => cast.nodes), watched, queue, now, reached };
+  const shared = { access: accessOf(() => cast.nodes, setting), watched, queue, now, reached };
   let producer: Producer | undefined;
   let made = 0;
   return {

@@ -1,7 +1,7 @@
 /** The properties of the machines in a run, drawn from its seed. */
 export interface Machines {
-  /** One process for each role, or one for each node. */
-  readonly placement: "role" | "node";
+  /** One process for each role, one for each node, or one for the learner and one for the other roles of its node. */
+  readonly placement: "role" | "node" | "learner";
   /** Whether a sync blocks its role. */
   readonly blocking: boolean;
   readonly latencyMicroseconds: { readonly least: number; readonly most: number };

@@ -22,6 +22,7 @@ import type { Network } from "../network/network.ts";
 import { Pace } from "./pace.ts";
 import type { Cast, Life, SimulatedProtocol, Watcher } from "../protocol.ts";
 import type { Randomness } from "../base/randomness.ts";
+import type { Tally } from "../base/tally.ts";
 
 /** An event in the life of a process. */
 export type Lived = "starts" | "ends";
@@ -37,6 +38,7 @@ export interface ProcessWorld<Message extends { readonly kind: string }, Entry e
   readonly fingerprint: Fingerprint;
   readonly randomness: Randomness;
   readonly keys: KeyRing;
+  readonly reached: Tally;
   readonly lies: Readonly<Lies>;
   readonly lied: (lie: keyof Lies) => void;
   /** How long a batch of signatures takes; 0 for no delay. */
@@ -64,6 +66,8 @@ export interface ProcessPlan {
   readonly endpoint: Endpoint;
   readonly roles: readonly { readonly role: NodeRole; readonly address: Address }[];
   readonly disk: NodeDisk;
+  /** How many frames may wait while the process is paused. Further ones are dropped. */
+  readonly queueFrames: number;
 }
 
 /** A host that reports the messages of its roles. */
@@ -101,7 +105,7 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
   readonly #havingTakenPart = new Set<Address>();
   #pausedUntil = 0;
   #restartAt = 0;
-  #close: () => void = () => undefined;
+  #atEnd: (() => void)[] = [];
   /** Wakes the process and runs a job. */
   #work: (job?: () => void) => void = () => undefined;
   /** The number of ticks so far, including those that it has slept through. */
@@ -126,13 +130,22 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
     if (this.#host !== undefined || !this.#world.mayStart(this.node)) return;
     this.#life += 1;
     const life = this.#life;
-    const { network, codec, slab, route, sent, clock } = this.#world;
+    const { network, codec, slab, route, sent, clock, reached } = this.#world;
     const transport = network.connect(this.plan.endpoint);
+    let queued = 0;
     const host = new WatchedHost<Message>({
       ...(this.#world.cast.holds && { holds: this.#world.cast.holds }),
       transport: {
         ...transport,
-        receive: (take) => transport.receive((...arrival) => this.#awake(life, () => this.#open(host, take, arrival))),
+        receive: (take) =>
+          transport.receive((...arrival) => {
+            if (queued >= this.plan.queueFrames) return reached.count("state-queues-full");
+            queued += 1;
+            this.#awake(life, () => {
+              queued -= 1;
+              this.#open(host, take, arrival);
+            });
+          }),
       },
       codec,
       group: 0,
@@ -141,7 +154,7 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
       route,
       later: (turn) => clock.after(this.pace.turnMicroseconds, () => work(turn)),
     });
-    const work = this.#newWorker(life, host);
+    const work = this.#newWorker(life, host, transport);
     host.believesNames = this.#world.protocol.believesNames === true;
     const impersonate = this.#impersonator(life, transport);
     host.watch = (from, to, message) => {
@@ -151,7 +164,7 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
     host.received = (from, to, message) => this.#world.cast.watcher.received?.(from, to, message);
     this.#host = host;
     this.#world.lived("starts");
-    this.#close = () => transport.close();
+    this.#atEnd = [() => transport.close()];
     try {
       for (const { role, address } of this.plan.roles) {
         const recovered = this.#newActor(role, address, life, host).start();
@@ -176,7 +189,7 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
     this.#life += 1;
     this.#host = undefined;
     this.#pausedUntil = 0;
-    this.#close();
+    for (const ended of this.#atEnd) ended();
   }
 
   /** The process does nothing for a while. Messages that arrive wait. */
@@ -205,8 +218,8 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
    * Returns a function that runs a job. Before it, the roles learn how much time has passed, and afterwards the process
    * sleeps until a frame arrives or a role needs a tick.
    */
-  #newWorker(life: number, host: Host<Message>): (job?: () => void) => void {
-    const { clock, fingerprint, patience, randomness } = this.#world;
+  #newWorker(life: number, host: Host<Message>, { counters }: Transport): (job?: () => void) => void {
+    const { cast, clock, fingerprint, patience, randomness, reached } = this.#world;
     const count = (ticks: number): void => {
       this.ticks += ticks;
       fingerprint.add(tickKind, clock.now, this.plan.endpoint);
@@ -219,7 +232,10 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
       },
       tick(ticks: number) {
         count(ticks);
+        const { sentFrames } = counters;
         host.tick(ticks);
+        // Other frames leave at the end of a turn.
+        if (cast.holds !== undefined && counters.sentFrames > sentFrames) reached.count("accepts-held");
       },
     };
     const sleep = new Sleep(roles, patience);
@@ -279,6 +295,9 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
       lied,
       // This is called during a turn, which must end first.
       leaves: () => clock.after(0, () => this.#awake(number, () => this.#world.left(this.node))),
+      // Only protocols that have the messages of sessions use it.
+      host: host as Host<unknown>,
+      atEnd: (ended) => this.#atEnd.push(ended),
     };
     watcher.begins(address, number);
     const machine = cast.newRole(role, this.node, life);

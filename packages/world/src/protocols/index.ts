@@ -11,5 +11,6 @@ export { newFastByzantineProtocol } from "./fast-byzantine/fast-byzantine.ts";
 export type { FastByzantineProtocol, FastByzantineParts } from "./fast-byzantine/fast-byzantine.ts";
 export { newFastProtocol, type FastProtocol, type FastParts } from "./fast/fast.ts";
 export { newGeneralizedProtocol, type GeneralizedProtocol, type GeneralizedParts } from "./generalized/generalized.ts";
+export { NodeServer } from "./multi/node-server.ts";
 export { newMultiProtocol } from "./multi/multi.ts";
 export type { MultiParts, MultiProtocol } from "./multi/multi.ts";

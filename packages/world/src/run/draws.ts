@@ -24,6 +24,7 @@ const cornerCasesChance = 0.5;
 
 const mildChance = 0.05;
 const longValuesChance = 0.2;
+const separateNodesChance = 0.35;
 
 /** The changes of members in a run. */
 interface MemberChanges {
@@ -39,6 +40,7 @@ export interface Aims {
   /** Whether the faults are so mild that every call must succeed. */
   readonly isMild: boolean;
   readonly longValues: boolean;
+  readonly separateNodes: boolean;
 }
 
 export function drawAims(
@@ -46,22 +48,26 @@ export function drawAims(
   {
     staysAvailable,
     takesLongValues,
-  }: Pick<SimulatedProtocol<never, never, never>, "staysAvailable" | "takesLongValues">,
+    hasSeparateNodes,
+  }: Pick<SimulatedProtocol<never, never, never>, "staysAvailable" | "takesLongValues" | "hasSeparateNodes">,
   options: RunOptions,
 ): Aims {
   const { faults, schedule, membersChange, cornerCases } = options;
   const longValues =
     takesLongValues === true && (options.longValues ?? randomness.stream("long-values").chance(longValuesChance));
+  const separateNodes =
+    hasSeparateNodes === true && (options.separateNodes ?? randomness.stream("thrifty").chance(separateNodesChance));
   const mayBeMild =
     staysAvailable === true && [faults, schedule, membersChange, cornerCases].every((each) => each === undefined);
   if (mayBeMild && randomness.stream("mild").chance(mildChance)) {
-    return { changes: undefined, cornerCases: false, isMild: true, longValues };
+    return { changes: undefined, cornerCases: false, isMild: true, longValues, separateNodes };
   }
   return {
     changes: drawMemberChanges(randomness, options),
     cornerCases: cornerCases ?? randomness.stream("corner-cases").chance(cornerCasesChance),
     isMild: false,
     longValues,
+    separateNodes,
   };
 }
 
@@ -88,17 +94,17 @@ export function drawCast<Message extends { readonly kind: string }, Entry extend
   return { ...cast, people: Math.min(cast.people, most ?? cast.people) };
 }
 
-export function drawMachines(whole: Randomness, { longValues }: Aims): Machines {
+export function drawMachines(whole: Randomness, { longValues, separateNodes }: Aims): Machines {
   const randomness = whole.stream("machines");
   const slow = randomness.chance(0.3);
   return {
-    placement: randomness.chance(0.5) ? "role" : "node",
+    placement: separateNodes ? "learner" : randomness.chance(0.5) ? "role" : "node",
     blocking: randomness.chance(0.5),
     latencyMicroseconds: slow ? { least: 500, most: 20_000 } : { least: 50, most: randomness.pick([200, 2000]) },
     syncMicroseconds: randomness.chance(0.3) ? { least: 1000, most: 30_000 } : { least: 100, most: 2000 },
     signingMicroseconds: randomness.pick([0, 0, 100, 3000]),
     sparing: randomness.chance(0.5),
-    sharesMemory: longValues && randomness.chance(0.7),
+    sharesMemory: longValues && !separateNodes && randomness.chance(0.7),
   };
 }
 

@@ -35,6 +35,8 @@ export interface RunOptions {
   readonly cornerCases?: boolean;
   /** Whether clients write values from 1 KiB to the limit, with `multi` and `cheap`; drawn by default. */
   readonly longValues?: boolean;
+  /** Whether the nodes of `multi` and `cheap` run as they do on separate machines; drawn by default. */
+  readonly separateNodes?: boolean;
   /** Whether replicas begin with the store of an earlier release, which has no revisions; drawn by default. */
   readonly earlierStore?: boolean;
   /** The names of kinds or groups of faults that may happen; by default all usual ones. */
@@ -69,6 +71,7 @@ export const optionNames: readonly string[] = Object.keys({
   leasesAndTransactions: true,
   cornerCases: true,
   longValues: true,
+  separateNodes: true,
   earlierStore: true,
   faults: true,
   machine: true,

@@ -16,6 +16,7 @@ import type { Randomness } from "../../base/randomness.ts";
 import { administration, nodesAfter } from "../multi/administration.ts";
 import { mostLater } from "../multi/administrator.ts";
 import { proposingDue } from "../multi/due.ts";
+import { NodeServers } from "../multi/node-clients.ts";
 import { CheapWatcher } from "./watcher.ts";
 import { MultiCheckers } from "../multi/checkers.ts";
 import { delicateSituations, situations } from "../multi/situations.ts";
@@ -45,6 +46,7 @@ const realParts: CheapParts = {
   acceptor: (configuration, node) => new cheap.Acceptor(configuration, node),
 };
 
+const { "accepts-held": _, ...commonSituations } = situations;
 const cheapSituations = {
   "auxiliary-votes": "an auxiliary votes because a main does not answer",
   "mains-removed": "a main that has failed is removed",
@@ -60,11 +62,12 @@ export function newCheapProtocol(replaced: Partial<CheapParts> = {}): CheapProto
   return {
     name: "cheap",
     layout: cheap.layout,
-    situations: { ...situations, ...cheapSituations },
+    situations: { ...commonSituations, ...cheapSituations },
     asEntry: cheap.asEntry,
     slotOf: cheap.slotOf,
     seconds: [1, 6],
     takesLongValues: true,
+    hasSeparateNodes: true,
     newMachine: newStore,
     cast: (setting) => castOf(setting, parts),
   };
@@ -92,10 +95,15 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     report,
     idle: () => reached.count("auxiliary-idle"),
   });
+  const access = (): Access => accessOf(() => (membersChange ? checkers.consensus.members.mains : mains), setting);
+  const servers = new NodeServers(setting, access);
   const replicas = new Replicas<multi.Message, multi.Entry>({
     newReplica: (node) => checkers.watchedReplica({ machine: machine?.() ?? checkers.newStore(), node }),
     replication: (options, life) =>
-      new Replication({ ...proposingDue(options, life, checkers), memberships: multi.firstMemberships(configuration) }),
+      new Replication({
+        ...servers.serving(proposingDue(options, life, checkers), life),
+        memberships: multi.firstMemberships(configuration),
+      }),
     pace: drawPaceWithSteps(randomness, setting.longValues),
     reached,
   });
@@ -110,7 +118,6 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     auxiliaries,
     idle,
   });
-  const access = (): Access => accessOf(() => (membersChange ? checkers.consensus.members.mains : mains));
   const store = storeCast({
     setting,
     nodes,
@@ -126,7 +133,8 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
   const staleReads = new StatusCount("staleReads", "reads-stale");
   return {
     ...store,
-    newPerson: (surroundings) => store.newPerson(surroundings, mayBeOld ? surroundings.send : undefined),
+    newPerson: (surroundings) =>
+      store.newPerson(servers.offeredTo(surroundings), mayBeOld ? surroundings.send : undefined),
     rolesOf: (node) => (auxiliaries.includes(node) ? auxiliaryRoles : mainRoles),
     spareNodes: auxiliaries.length,
     maySpare: (node) => auxiliaries.includes(node),
@@ -138,13 +146,18 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     delicate: delicateSituations(membersChange, false),
     newRole(role, node, { random, clock }) {
       const timed = withTimeout(configuration, setting, node);
+      // As in the definition of the protocol, its leaders are never thrifty.
+      const isThrifty = setting.separateNodes;
       switch (role) {
         case "proposer":
           return idle.watched(parts.proposer(timed, node, random), node);
         case "acceptor":
-          return audited(parts.acceptor(timed, node), node, checkers.consensus);
+          return audited(parts.acceptor({ ...timed, isThrifty }, node), node, checkers.consensus);
         case "learner":
-          return replicas.learns(node, staleReads.counts(new cheap.Learner(configuration, node, { clock, random })));
+          return replicas.learns(
+            node,
+            staleReads.counts(new cheap.Learner({ ...configuration, isThrifty }, node, { clock, random })),
+          );
         default:
           return noSuchRole(role);
       }
@@ -169,7 +182,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
       const isOut = (node: number): boolean => node <= highest && !members.includes(node) && !absent.includes(node);
       const gone = mains.find((node) => isOut(node) && isUp(addressOf("proposer", node)));
       if (gone !== undefined) return `node ${gone} is no member, and goes on`;
-      const differ = replicas.unsettled([...members, ...absent], isUp);
+      const differ = replicas.unsettled([...members, ...absent], isUp) ?? servers.unsettled(members, isUp);
       if (differ !== undefined) return differ;
       const left = [...members, ...absent].find((node) => isUp(addressOf("learner", node)) && !members.includes(node));
       return left === undefined ? undefined : `main ${left} is up, and not taken in again`;

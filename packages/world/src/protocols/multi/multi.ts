@@ -14,6 +14,7 @@ import {
 import type { Access, Address, Clock, QuorumSystem, Random, RoleMachine, ServiceMessage } from "@synod/protocol";
 import * as multi from "@synod/protocol/internal/multi";
 import { Session, type SessionOptions } from "@synod/client";
+import { overNetwork } from "@synod/client/internal";
 import { leavingBacking, Replication, type Backing, type Front, type ReplicationOptions } from "@synod/driver/internal";
 import { newStore, Replica, type ReplicaOptions } from "@synod/machines";
 import { FileSnapshots, type FileLayer, type SnapshotStore } from "@synod/storage";
@@ -23,6 +24,8 @@ import { administration, nodesAfter } from "./administration.ts";
 import { mostLater } from "./administrator.ts";
 import { proposingDue } from "./due.ts";
 import { drawLease, drawMostlyReads, siteAmong, withPatience } from "./leases.ts";
+import { NodeServer, type NodeServerOptions } from "./node-server.ts";
+import { NodeServers } from "./node-clients.ts";
 import { audited } from "./audited-acceptor.ts";
 import { withTimeout } from "./timeouts.ts";
 import { drawLeaderTimes } from "../stores/leader-times.ts";
@@ -61,6 +64,7 @@ export interface MultiParts extends RoleLogParts, LockParts, StoreParts {
   ): Backing<multi.Message, multi.Entry, multi.Delivery>;
   /** Observes a session of a client. */
   session(options: SessionOptions): Session;
+  nodeServer(options: NodeServerOptions): NodeServer;
   /** The address of a client that has left and returns. */
   comesBack(surroundings: PersonSurroundings<ServiceMessage>): Address;
   /** Whether clients accept old answers to some reads. */
@@ -82,6 +86,7 @@ const realParts: MultiParts = {
   replica: (options) => new Replica(options),
   replication: (options) => new Replication(options),
   session: (options) => new Session(options),
+  nodeServer: (options) => new NodeServer(options),
   comesBack: ({ move }) => move(),
   staleReads: drawStaleReads,
   checkedBy: () => undefined,
@@ -99,6 +104,7 @@ export function newMultiProtocol(replaced: Partial<MultiParts> = {}): MultiProto
     seconds: [1, 6],
     staysAvailable: true,
     takesLongValues: true,
+    hasSeparateNodes: true,
     newMachine: newStore,
     cast: (setting) => castOf(setting, parts),
   };
@@ -115,6 +121,8 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   parts.checkedBy(checkers);
   const laterNodes = membersChange ? nodesAfter(nodes) : [];
   const allNodes = [...nodes, ...laterNodes];
+  const access = (): Access => accessOf(() => checkers.consensus.members.members, setting);
+  const servers = new NodeServers(setting, access, parts.nodeServer);
   const replicas = new Replicas<multi.Message, multi.Entry>({
     newReplica: (node) =>
       checkers.watchedReplica(
@@ -124,7 +132,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
     replication: (options, life) =>
       parts.replication(
         {
-          ...proposingDue(options, life, checkers),
+          ...servers.serving(proposingDue(options, life, checkers), life),
           memberships: multi.firstMemberships(configuration),
         },
         life,
@@ -141,7 +149,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   const timed = (own: multi.Configuration, node: number): multi.Configuration =>
     membersChange || setting.isMild ? own : withPatience(own, randomness.stream("patience", node));
   const clients = {
-    access: () => accessOf(() => checkers.consensus.members.members),
+    access,
     // A user's workload may need each operation that it returns.
     mostlyReads:
       setting.workload === undefined &&
@@ -164,11 +172,12 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   const mayBeOld = parts.staleReads(randomness.stream("stale-reads"));
   return {
     ...store,
-    newPerson: (surroundings) => store.newPerson(surroundings, mayBeOld ? surroundings.send : undefined),
+    newPerson: (surroundings) =>
+      store.newPerson(servers.offeredTo(surroundings), mayBeOld ? surroundings.send : undefined),
     spareNodes: nodes.length - Math.max(quorums.phase1, quorums.phase2),
     ...(membersChange ? {} : { leaderNodes: quorums.phase2 }),
     timing: configuration.timing,
-    ...(configuration.isThrifty === true && { holds: ({ kind }: multi.Message) => kind === "Accept" }),
+    ...(isThrifty && { holds: ({ kind }: multi.Message) => kind === "Accept" }),
     progressTicks: 3000,
     stability: steadyLeader(checkers, reached),
     ...((configuration.lease !== undefined || setting.cornerCases) && {
@@ -211,7 +220,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
         (node) => node <= highest && !members.includes(node) && isUp(addressOf("proposer", node)),
       );
       if (left !== undefined) return `node ${left} is no member, and goes on`;
-      return replicas.unsettled(members, isUp);
+      return replicas.unsettled(members, isUp) ?? servers.unsettled(members, isUp);
     },
     finalCheck() {
       leasedReads.count(reached);
@@ -222,9 +231,9 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
 }
 
 /** The access to the present members. */
-export function accessOf(members: () => readonly number[]): Access {
+export function accessOf(members: () => readonly number[], { separateNodes }: Setting): Access {
   return {
-    ...leaderAccess(members()),
+    ...(separateNodes ? overNetwork(leaderAccess(members())) : leaderAccess(members())),
     requestBytes: limits.largeValueBytes,
     get nodes() {
       return members();
@@ -246,6 +255,7 @@ function drawConfiguration(randomness: Randomness, setting: Setting): multi.Conf
     lease: drawLease(randomness.stream("lease"), setting.isMild),
     // Most leaders wake other nodes as rarely as real ones.
     wakesFew: sparing.chance(0.8),
+    isThrifty: setting.separateNodes,
     timing: {
       ...times,
       idleHeartbeatTicks: Math.floor(times.electionTicks / 2),

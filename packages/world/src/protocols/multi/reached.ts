@@ -94,6 +94,9 @@ export class MultiReached {
       case "SnapshotPart":
         this.count("snapshot-parts");
         return this.#fetches.given(to, message);
+      case "ReadIndex":
+        if (roleOf(from) === "acceptor") this.count("read-indexes");
+        return;
       case "Transfer":
         return this.#handovers.asked(message.node);
       case "TakeOver":

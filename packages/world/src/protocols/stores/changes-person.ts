@@ -47,7 +47,11 @@ export class ChangesPerson extends StorePerson {
     if (this.#checker.next === 0) this.#checker.begins((yield* calls.revision()) + 1);
     const watching = this.#tellChanges(
       { ...this.#range, from: this.#checker.next, previous: true, progressMs: 300 },
-      { session: process.session, now: process.time.now, revision: () => calls.revision() },
+      {
+        session: this.surroundings.throughNode ?? process.session,
+        now: process.time.now,
+        revision: () => calls.revision(),
+      },
       new AbortController().signal,
     );
     while (!isOver()) {

@@ -4,7 +4,6 @@
  */
 import { limits, noOp, type Value } from "@synod/protocol/internal";
 import { newKeyValueMachine, newStore, Replica, type ReplicaOptions, type StateMachine } from "@synod/machines";
-import type { Session } from "@synod/client";
 import { ByteWriter, type ByteReader } from "@synod/wire";
 import { AskedRequests } from "../../check/asked.ts";
 import { DeliveryChecker } from "../../check/delivery.ts";
@@ -18,6 +17,7 @@ import { watchReplica } from "../../check/watched-replica.ts";
 import { WrittenKeys } from "../../check/written-keys.ts";
 import type { Tally } from "../../base/tally.ts";
 import type { Report } from "../../base/violation.ts";
+import type { Calls } from "../../protocol.ts";
 import type { Operation, Workload } from "../../workloads/workload.ts";
 
 /** At multiples of this slot, the states of all nodes are compared. They are also compared at each snapshot. */
@@ -189,7 +189,7 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
   }
 
   /** Observes the commands of a session, and their answers. */
-  watchedSession(session: Session): Pick<Session, "submitCommand" | "submitQuery"> {
+  watchedSession(session: Calls): Calls {
     return {
       submitQuery: (...query) => session.submitQuery(...query),
       submitCommand: (encode, decode, ...rest) => {

@@ -132,7 +132,10 @@ export class SessionPerson implements Person<ServiceMessage>, HostedActor<Servic
     this.#asking = true;
     this.#ask((answered) => {
       this.#asking = false;
-      if (answered && this.#options.exacting !== undefined) return this.#askMany(this.#options.exacting);
+      const { exacting } = this.#options;
+      // A node may remain cut off, so its clients cannot be exacting.
+      if (answered && exacting !== undefined && this.#surroundings.throughNode === undefined)
+        return this.#askMany(exacting);
       this.satisfied = answered;
       this.#askLast();
     });
@@ -153,10 +156,10 @@ export class SessionPerson implements Person<ServiceMessage>, HostedActor<Servic
 
   /** Sends one request. `settled` is called with the result, or the error. */
   #ask(settled: (answered: boolean, error?: ClientError) => void, triedMs = this.#patienceMs()): void {
-    const { randomness, history } = this.#surroundings;
+    const { randomness, history, throughNode } = this.#surroundings;
     const operation = this.#options.workload.next(randomness, this.#options.nextUnique());
     const { f, key, value } = operation;
-    const mayBeOld = operation.kind === "query" && this.#options.askReplica !== undefined;
+    const mayBeOld = operation.kind === "query" && (this.#options.askReplica ?? throughNode) !== undefined;
     const staleMs = mayBeOld ? drawStaleness(randomness) : 0;
     const process = (staleMs === 0 ? this.#idle.pop() : undefined) ?? history.newProcess();
     const invocation = history.invoke(process, f, key, value, earlierBy(staleMs));
@@ -188,7 +191,7 @@ export class SessionPerson implements Person<ServiceMessage>, HostedActor<Servic
     reject: (error: unknown) => void,
   ): void {
     const { kind, encode, decode } = operation;
-    const { randomness, manners, after, struck } = this.#surroundings;
+    const { randomness, manners, after, struck, throughNode: calls = this.#session } = this.#surroundings;
     const impatient = !this.#finishing && randomness.chance(manners.impatience);
     const fickle = !this.#finishing && randomness.chance(manners.fickleness);
     const canceller = fickle ? new AbortController() : undefined;
@@ -206,8 +209,8 @@ export class SessionPerson implements Person<ServiceMessage>, HostedActor<Servic
       reject(error);
     };
     try {
-      if (kind === "command") this.#session.submitCommand(encode, decode, resolve, rejected, options);
-      else this.#session.submitQuery(encode, decode, resolve, rejected, { ...options, staleMs });
+      if (kind === "command") calls.submitCommand(encode, decode, resolve, rejected, options);
+      else calls.submitQuery(encode, decode, resolve, rejected, { ...options, staleMs });
     } catch (failure) {
       // The request was refused immediately, because too many others wait, or it is too large.
       if (failure instanceof LimitError) throw new WorkloadError(`workload: ${failure.message}`, { cause: failure });

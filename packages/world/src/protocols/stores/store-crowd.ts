@@ -41,7 +41,7 @@ export function drawStoreCrowd({ setting, checkers, access, parts }: StoreCrowdO
     access: access(),
     store,
     longValues: setting.longValues,
-    newCalls: ({ session }) => new StoreCalls(checkers.watchedSession(session)),
+    newCalls: ({ session }) => new StoreCalls(checkers.watchedSession(surroundings.throughNode ?? session)),
     report,
     reached: (name) => reached.count(name),
   });
