@@ -44,7 +44,7 @@ export type { FollowOptions, MessageBatch, MessageView, VisitMessage, WriteMessa
 
 // The parts below a client
 export { Connection, Session } from "@synod/client";
-export type { ClientBase, ClientPlace, ConnectionOptions, LocalReplica, SessionOptions } from "@synod/client";
+export type { ClientBase, ClientPlace, ConnectionOptions, SessionOptions } from "@synod/client";
 export type { SessionCounters } from "@synod/client";
 
 // Errors

@@ -6,7 +6,7 @@ export { AdministratorClient, type AdministratorOptions, type ChangeMade } from 
 export type { CallOptions, QueryOptions } from "./base/admission.ts";
 export type { Attempt } from "./key-value/attempt.ts";
 export type { Changes, ChangesOptions } from "./key-value/changes.ts";
-export { Connection, type LocalReplica, type ConnectionOptions } from "./session/connection.ts";
+export { Connection, type ConnectionOptions } from "./session/connection.ts";
 export { DecreeClient, type DecreeClientOptions } from "./decrees.ts";
 export { KeyValue, type ElectionEffects } from "./effect/key-value.ts";
 export type { StoreEffects, StoreFailure } from "./effect/store.ts";

@@ -3,14 +3,8 @@ import { encodeGrant, newStore } from "@synod/machines/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { realTime } from "../src/base/time.ts";
-import {
-  KeyValueClient,
-  type ChangesOptions,
-  type KeyRecord,
-  type Operation,
-  type OperationReply,
-} from "../src/index.ts";
-import { continued, internalsOf } from "../src/internal.ts";
+import { KeyValueClient, type KeyRecord, type Operation, type OperationReply } from "../src/index.ts";
+import { internalsOf } from "../src/internal.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -145,22 +139,6 @@ test("a lease names all its keys, also above the size of an answer", async () =>
   for (const fill of [3, 1, 6, 2, 5, 4])
     await client.transact(only({ kind: "put", key: large(fill), value: bytes(""), lease: id }));
   expect((await client.lease(id, { keys: true })).keys.map((key) => key[0])).toEqual([1, 2, 3, 4, 5, 6]);
-});
-
-test("a watch that takes over from a running one reads the changes that are still held", async () => {
-  using client = new KeyValueClient(connectToOneNode().connection);
-  await client.retain({ changes: 1, sizeBytes: 1 });
-  await client.put("a/0", "");
-  const running = client.changes({ ...range, from: 2 })[Symbol.asyncIterator]();
-  await running.next();
-  for (const key of ["a/1", "a/2", "a/3"]) await client.put(key, "");
-  const firstOf = async (options: ChangesOptions): Promise<number | undefined> => {
-    for await (const { revision } of client.changes(options)) return revision;
-    return undefined;
-  };
-  await expect(firstOf({ ...range, from: 3 })).rejects.toMatchObject({ reason: "compacted" });
-  expect(await firstOf(continued({ ...range, from: 3 }))).toBe(3);
-  await running.return(undefined);
 });
 
 test("all leases are listed, also above the size of an answer", async () => {

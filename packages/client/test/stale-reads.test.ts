@@ -2,9 +2,8 @@
  * Tests reads that accept older answers: which replica is asked, and what happens if it is silent.
  */
 import { addressOf, anyAgeMs, nodeOf, roleOf, type Address, type StaleRead } from "@synod/protocol/internal";
-import { encodeGet, queriesOf, readValue } from "@synod/machines/internal";
+import { encodeGet, readValue } from "@synod/machines/internal";
 import { describe, expect, test } from "vitest";
-import { forwarded } from "../src/base/forwarded.ts";
 import type { Connection, QueryOptions } from "../src/index.ts";
 import { StoreClient } from "../src/key-value/store.ts";
 import { Queries } from "../src/session/queries.ts";
@@ -109,52 +108,12 @@ test.for([60_000, Infinity])(
   },
 );
 
-test("a forwarded list is linearizable at the client's replica, which is not blamed if there is no majority", async () => {
-  const { cluster, asked, get } = newCluster(2);
-  const connection = { session: cluster.session, requireRevisions: () => undefined } as unknown as Connection;
-  for (let list = 0; list < 5; list++) {
-    void new StoreClient(connection).range({ prefix: "a" }, forwarded({}));
-    expect(cluster.turn()).toEqual([]);
-  }
-  expect(asked.map(({ to, message }) => [nodeOf(to), message.staleMs])).toEqual(Array(4).fill([2, 0]));
-  expect(cluster.wait(300).map(({ message }) => message.kind)).toEqual(Array(4).fill("Read"));
-  void get({ staleMs: Infinity });
-  cluster.turn();
-  expect(asked.at(-1)).toMatchObject({ to: addressOf("learner", 2), message: { staleMs: anyAgeMs } });
-});
-
-test("a server's read goes to its replica, but to the leader on the leader's node, and for a while after a late answer", async () => {
-  const atLeader = newCluster(1);
-  void atLeader.get(forwarded({}));
-  expect(atLeader.cluster.turn()).toMatchObject([{ message: { kind: "Read" } }]);
-
-  const { cluster, asked, get } = newCluster(2);
-  const readAndAnswer = (): void => {
-    void get(forwarded({}));
-    cluster.answer(...cluster.choose(...cluster.turn()));
-  };
-  readAndAnswer();
-  cluster.answer(...cluster.choose(...cluster.wait(300)));
-  readAndAnswer();
-  expect([asked.length, cluster.session.outstanding]).toEqual([1, 0]);
-  cluster.wait(10_000);
-  readAndAnswer();
-  expect(asked).toHaveLength(2);
-});
-
-test("a server's reads take no other query to its replica, because only the leader knows when a lease ends", () => {
-  const { cluster, asked, get } = newCluster(2);
-  for (const options of [forwarded({}), {}, forwarded({}), {}]) void get(options);
-  expect(cluster.turn()).toMatchObject([{ message: { kind: "Read" } }]);
-  expect(asked.map(({ message }) => queriesOf(message.query).length)).toEqual([2]);
-});
-
 test.for([true, false])("reads of each kind get their turn; room for stale ones: %s", (hasStaleRoom) => {
   const ignore = (): void => undefined;
   const queries = new Queries({ wake: ignore, hurry: ignore });
-  const ages = hasStaleRoom ? [undefined, 0, 500] : [undefined, 0];
+  const ages = hasStaleRoom ? [undefined, 500] : [undefined];
   const sent = [...ages, ...ages].map(() => {
-    for (const options of [{}, forwarded({}), { staleMs: 500 }])
+    for (const options of [{}, { staleMs: 500 }])
       queries.submit((query) => encodeGet(query, "k"), readValue, ignore, ignore, options);
     return queries.take(0, true, hasStaleRoom)?.staleMs;
   });
@@ -183,17 +142,4 @@ test("a stale read does not wait behind linearizable reads that get no answer", 
   void get({ staleMs: Infinity });
   cluster.turn();
   expect(asked).toHaveLength(1);
-});
-
-test("a server's read that is asked again waits for room, and stays apart from other queries", () => {
-  const ignore = (): void => undefined;
-  const queries = new Queries({ wake: ignore, hurry: ignore });
-  const get = (options: QueryOptions): void =>
-    queries.submit((query) => encodeGet(query, "k"), readValue, ignore, ignore, options);
-  get(forwarded({}));
-  const read = queries.take(0, true);
-  if (read !== undefined) queries.askAgain(read, 0);
-  get({});
-  expect([queries.take(0, false), queries.isEmpty]).toEqual([undefined, false]);
-  expect([queries.take(0, true), queries.take(0, true)]).toMatchObject([{ staleMs: undefined }, { staleMs: 0 }]);
 });

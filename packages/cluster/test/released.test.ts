@@ -10,6 +10,7 @@ import { Cluster } from "../src/index.ts";
 import { account } from "./auctions.ts";
 import { newFolder } from "./folders.ts";
 import { patient } from "./load.ts";
+import { encodeAccounts, readAccounts } from "@synod/machines/internal";
 
 const released = join(import.meta.dirname, "released");
 
@@ -70,7 +71,7 @@ test("format 3 with revisions, leases and accounts opens whole, and becomes the 
       ttlSeconds: 3600,
       keys: [key("leased").key],
     });
-    const accounts = JSON.parse(new TextDecoder().decode((await internals?.accounts(patient))?.bytes));
+    const accounts = JSON.parse(new TextDecoder().decode((await accountsOf(client))?.bytes));
     expect(accounts).toMatchObject({ isEnabled: true, users: { root: { roles: ["root"] } } });
   }
 });
@@ -86,7 +87,7 @@ test("format 4 opens whole", async () => {
     [7, 22],
     [2000, 2],
   ]);
-  expect(await internalsOf(client)?.accounts(patient)).toMatchObject({ bytes: new TextEncoder().encode("accounts") });
+  expect(await accountsOf(client)).toMatchObject({ bytes: new TextEncoder().encode("accounts") });
 });
 
 /** One node: a key, two jobs, a schedule, forty payments, a snapshot, a comparison, a job, a payment, and kill -9. */
@@ -125,3 +126,11 @@ test.each(["format-4-with-locks", "format-5"])("%s opens whole, its keys expire 
   await expect.poll(async () => (await client.keys("sessions/", patient)).keys).toEqual(["sessions/ada"]);
   expect(Number(await client.get("counter", patient))).toBe(59);
 });
+
+function accountsOf(client: object) {
+  return internalsOf(client).connection.session.query(
+    (query) => encodeAccounts(query, undefined),
+    readAccounts,
+    patient,
+  );
+}

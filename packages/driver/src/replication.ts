@@ -16,6 +16,7 @@ import {
   encodeHalted,
   failedMigrationSlot,
   ReadQueue,
+  ReplicaUnavailable,
   restoreSteps,
   runSteps,
   SnapshotMismatch,
@@ -31,8 +32,8 @@ import type { Backing } from "./role-actor.ts";
 import { neededLogBytes } from "./snapshot-interval.ts";
 import { SnapshotWriting, type WritingOptions } from "./snapshot-writing.ts";
 
-/** `Replica.answerNow`; undefined also while the state is in doubt, and after the replica has stopped. */
-type DirectQuery = (query: Uint8Array) => Uint8Array | undefined;
+/** `Replica.answerNow`. The replica is unavailable also while its state is in doubt, and after it has stopped. */
+type DirectQuery = (query: Uint8Array) => Uint8Array;
 
 export interface ReplicationOptions<Message, Entry> extends WritingOptions<Message, Entry> {
   readonly snapshots: SnapshotStore;
@@ -47,7 +48,7 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
   readonly damaged?: (damage: StorageError) => void;
   /** Called for each applied slot. */
   readonly applied?: (slot: number, value: Uint8Array) => void;
-  /** Called after each applied slot, for clients in this thread. Returns whether one of them waited for a write of that slot. */
+  /** Called after the recovery, each installed snapshot and each applied slot, for readers in this thread. Returns whether one of them waited for a write of that slot. */
   readonly pushes?: (query: DirectQuery) => boolean;
   /** The first members, if members can change. Snapshots then contain the current members. */
   readonly memberships?: Memberships;
@@ -121,6 +122,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   recover(): number {
     const { learner, replica, act } = this.#options;
     const newest = this.#snapshots.restore((parts, slot) => runSteps(this.#restore(parts, slot)));
+    this.#options.pushes?.(this.#query);
     if (newest === 0) return 0;
     this.#writing.restoredOwn();
     if (replica.halted !== undefined) this.#writing.machineFailed(replica.halted);
@@ -254,8 +256,11 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     return this.#memberships?.bytes ?? unchanged;
   }
 
-  readonly #query: DirectQuery = (query) =>
-    this.#isClosed || this.#comparisons?.doubt !== undefined ? undefined : this.#options.replica.answerNow(query);
+  readonly #query: DirectQuery = (query) => {
+    const reason = this.#isClosed ? "it has stopped" : this.#comparisons?.doubt?.message;
+    if (reason !== undefined) throw new ReplicaUnavailable(reason);
+    return this.#options.replica.answerNow(query);
+  };
 
   readonly #respond = (client: Address, reply: Uint8Array, hasWaited?: boolean): void => {
     if (hasWaited === true) this.#options.learner.woke?.();
@@ -335,6 +340,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     }
     this.#snapshotsInstalled += 1;
     this.#writing.installed();
+    this.#options.pushes?.(this.#query);
     this.#endInstall();
   }
 

@@ -13,7 +13,7 @@ function newNode(hasWaited = false) {
   const ignore = (): void => undefined;
   const get = new ByteWriter();
   encodeGet(get, "key");
-  let isAnswered = (): boolean => false;
+  let ask = (): unknown => undefined;
   const replication = new Replication({
     ...{ learner, replica, send: ignore, act: ignore, later: ignore, failed: ignore, machineFailed: ignore },
     snapshots: new MemorySnapshots(newMemorySnapshotArea(1_000_000)),
@@ -21,7 +21,7 @@ function newNode(hasWaited = false) {
     memberships: firstMemberships(configuration),
     comparing: { node: 1, intervalMs: 10_000, nowMs: () => 0, propose: ignore },
     pushes(query) {
-      isAnswered = () => query(get.view()) !== undefined;
+      ask = () => query(get.view());
       return hasWaited;
     },
   });
@@ -29,22 +29,28 @@ function newNode(hasWaited = false) {
     const value = encodeCheck({ step, node, slot: 1, digest: 1, fingerprint: 0 });
     replication.deliver({ kind: "chosen", slot: replica.appliedSlot + 1, value });
   };
-  return { replication, apply, woke: vi.spyOn(learner, "woke"), isAnswered: () => isAnswered() };
+  return { replication, apply, woke: vi.spyOn(learner, "woke"), ask: () => ask() };
 }
 
 test("a replica that differs from the majority answers no query", () => {
-  const { apply, isAnswered } = newNode();
+  const { apply, ask } = newNode();
   apply("compare", 2);
-  expect(isAnswered()).toBe(true);
+  expect(ask()).toBeDefined();
   for (const node of [2, 3]) apply("digest", node);
-  expect(isAnswered()).toBe(false);
+  expect(ask).toThrow("no working replica");
 });
 
-test("nor does one that has stopped", () => {
-  const { replication, apply, isAnswered } = newNode();
+test("a replica answers as soon as it has recovered, although it may never get another slot", () => {
+  const { replication, ask } = newNode();
+  replication.recover();
+  expect(ask()).toBeDefined();
+});
+
+test("a replica that has stopped answers no query", () => {
+  const { replication, apply, ask } = newNode();
   apply("compare", 2);
   replication.close();
-  expect(isAnswered()).toBe(false);
+  expect(ask).toThrow("no working replica");
 });
 
 test.each([true, false])("the learner hears whether a client waited for the slot: %s", (hasWaited) => {

@@ -17,7 +17,6 @@ export class CloseSignal implements Signal {
     this.#listeners?.delete(listener);
   }
 
-  /** Call it only once. */
   abort(): void {
     this.aborted = true;
     this.#listeners?.forEach((listener) => listener());

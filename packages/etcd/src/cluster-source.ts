@@ -1,7 +1,7 @@
 /** Presents a Synod cluster to clients of etcd. */
 import type { ClusterStatus } from "@synod/client";
 import { createHash } from "node:crypto";
-import type { Administration, AlarmView, ClusterSource, Membership } from "./services/backing.ts";
+import type { Administration, AlarmView, ClusterSource, Membership } from "./services/context.ts";
 
 export interface SeenMember {
   readonly node: number;

@@ -1,19 +1,16 @@
-/** Serves etcd's protocol for a client of the key-value store. */
-import { internalsOf, sharingResults, warnOfMisspelled, type Known } from "@synod/client/internal";
+/** Serves etcd's protocol for the key-value store. */
+import { sharingResults, warnOfMisspelled, type Known } from "@synod/client/internal";
 import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { Access, type Permission } from "./auth/access.ts";
 import { etcdError } from "./errors.ts";
-import { storageOf } from "./auth/accounts-key.ts";
-import { withLongBounds } from "./long-bounds.ts";
-import { Feed } from "./watch/feed.ts";
 import { CallCounts } from "./server/call-counts.ts";
 import { Gateway, type Page } from "./server/gateway.ts";
 import { serveGrpc } from "./server/grpc.ts";
 import { serveHttp1, serveHttp2 } from "./server/http.ts";
 import { Listener, type ListenerOptions } from "./server/listener.ts";
 import { after, type Method } from "./server/method.ts";
-import { Backing, type ClusterSource } from "./services/backing.ts";
+import { Context, type ClusterSource } from "./services/context.ts";
 import { authMethods } from "./services/auth.ts";
 import { clusterMethods } from "./services/cluster.ts";
 import { electionMethods } from "./services/election.ts";
@@ -26,7 +23,7 @@ import { lockMethods } from "./services/lock.ts";
 import { maintenanceMethods } from "./services/maintenance.ts";
 import { stateOf, type MemberState } from "./services/member-state.ts";
 import { watchMethods } from "./services/watch.ts";
-import type { EtcdStore } from "./store.ts";
+import { storeOf, type EtcdStore, type Store } from "./store.ts";
 
 export { exportToEtcd, type Exported } from "./copy/export-to-etcd.ts";
 export { downloadSnapshot, importFromEtcd } from "./copy/import-from-etcd.ts";
@@ -41,7 +38,7 @@ export type {
   ClusterView,
   Membership,
   MemberView,
-} from "./services/backing.ts";
+} from "./services/context.ts";
 export type { EtcdHistory };
 export type { EtcdStore } from "./store.ts";
 
@@ -62,7 +59,7 @@ export interface ServedAddress {
 export interface EtcdServerOptions extends ServedAddress, RequestLimits {
   /** A client of the store. It stays open when the server closes. */
   readonly store: EtcdStore;
-  /** A second client, for renewals of leases. Without it, they wait behind large writes of `store`, and leases may end meanwhile. */
+  /** A second client, for leases. Without it, their renewals wait behind large writes of `store`, and leases may end meanwhile. */
   readonly renewals?: EtcdStore | undefined;
   readonly cluster: ClusterSource;
   /** Whether the common name in a client's certificate is its user; true by default. */
@@ -100,7 +97,7 @@ export class EtcdServer implements AsyncDisposable {
   readonly #pages: ReadonlyMap<string, Page>;
   readonly #listeners: { readonly listener: Listener; readonly hasTls: boolean }[] = [];
   readonly #followers: readonly { close(): void }[];
-  readonly #waiters: Backing["waiters"];
+  readonly #waiters: Context["waiters"];
   readonly #access: Access;
   #isClosed = false;
 
@@ -108,7 +105,7 @@ export class EtcdServer implements AsyncDisposable {
     methods: readonly Method[],
     pages: ReadonlyMap<string, Page>,
     followers: readonly { close(): void }[],
-    { waiters, access }: Backing,
+    { waiters, access }: Context,
   ) {
     this.#methods = methods;
     this.#pages = pages;
@@ -123,48 +120,52 @@ export class EtcdServer implements AsyncDisposable {
    * @example await using server = await EtcdServer.start({ store: cluster.client(), cluster: source, host: "127.0.0.1",
    *   port: 2379 });
    */
-  static async start({ cluster, metrics, ...options }: EtcdServerOptions): Promise<EtcdServer> {
+  static async start({ store, renewals, ...options }: EtcdServerOptions): Promise<EtcdServer> {
     // If this option were ignored like other unknown ones, every certificate could write.
     if ("mayWrite" in options) throw new TypeError("EtcdServer.start: there is no option mayWrite; use permissionOf");
     warnOfMisspelled("EtcdServer.start", options, serverOptions);
+    return EtcdServer.startOn(storeOf(store, renewals), options);
+  }
+
+  /** Like `start`, for a node that has a replica of its own. @internal */
+  static async startOn(
+    store: Store,
+    { cluster, metrics, ...options }: Omit<EtcdServerOptions, "store" | "renewals">,
+  ): Promise<EtcdServer> {
     const history = new History(options.history);
-    const internals = internalsOf(options.store);
-    const store = internals === undefined ? options.store : withLongBounds(options.store);
-    const access = new Access(store, {
-      storage: storageOf(options.store),
-      permissionOf: options.permissionOf,
-      clusterId: cluster.clusterId,
-      maxPasswordChecks: options.maxPasswordChecks,
-      certificatesNameUsers: options.certificatesNameUsers,
-    });
-    const backing = new Backing(store, cluster, access, internals);
-    const feed = new Feed(backing);
+    const access = new Access(store, { ...options, clusterId: cluster.clusterId });
+    const context = new Context(store, cluster, access);
     const methods = [
-      ...kvMethods(backing, options),
-      ...watchMethods(backing, feed, options.progressMs),
-      ...leaseMethods(backing, options.renewals),
-      ...lockMethods(backing),
-      ...electionMethods(backing),
-      ...clusterMethods(backing),
-      ...maintenanceMethods(backing),
-      ...authMethods(backing),
+      ...kvMethods(context, options),
+      ...watchMethods(context, options.progressMs),
+      ...leaseMethods(context),
+      ...lockMethods(context),
+      ...electionMethods(context),
+      ...clusterMethods(context),
+      ...maintenanceMethods(context),
+      ...authMethods(context),
     ].map((method) =>
       requiringLeader(
-        backing.leader,
-        after(() => backing.term.renew(), method),
+        context.leader,
+        after(() => context.term.renew(), method),
       ),
     );
     const calls = new CallCounts();
-    const pages = new Map(healthPages(backing));
+    const pages = new Map(healthPages(context));
     if (metrics) {
       // One connection can have thousands of requests under way. Their answers share the bytes.
-      const read = sharingResults(async () => Buffer.from(await metrics(await stateOf(backing), calls)));
+      const read = sharingResults(async () => Buffer.from(await metrics(await stateOf(context), calls)));
       pages.set("/metrics", async () => ({ status: 200, body: await read() }));
     }
     const served = metrics ? methods.map((method) => calls.counting(method)) : methods;
-    const server = new EtcdServer(served, pages, [history, feed, access, backing.serializableReads], backing);
-    await server.#listen(options);
-    if (internals !== undefined) void history.apply(internals).then(() => backing.prepareReads());
+    const server = new EtcdServer(served, pages, [history, context.feed, access], context);
+    try {
+      await server.#listen(options);
+    } catch (failure) {
+      await server.close();
+      throw failure;
+    }
+    void history.apply(store);
     history.beginCompacting(store);
     return server;
   }

@@ -14,3 +14,5 @@ export { etcdVersion } from "./services/maintenance.ts";
 export type { MemberState } from "./services/member-state.ts";
 export { NoBoltFile } from "./snapshot/bolt-reader.ts";
 export { exportSnapshot } from "./snapshot/take-snapshot.ts";
+export { ReplicaStore } from "./replica-store.ts";
+export { Store } from "./store.ts";

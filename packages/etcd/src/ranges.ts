@@ -48,7 +48,25 @@ function endOf({ key, end }: Range): Uint8Array {
   return end ?? Buffer.concat([key, Buffer.alloc(1)]);
 }
 
-export function isSameRange(one: WholeRange | undefined, other: WholeRange | undefined): boolean {
-  if (one === undefined || other === undefined) return one === other;
-  return Buffer.compare(one.key, other.key) === 0 && Buffer.compare(one.end, other.end) === 0;
+/** Watches may have bounds of any length, and two long ones would not fit into a query. */
+const maxBoundBytes = 1024;
+
+/** A range with short bounds that contains this one; undefined if its own are short. */
+export function widened({
+  key,
+  end,
+}: {
+  readonly key: Uint8Array;
+  readonly end?: Uint8Array | undefined;
+}): WholeRange | undefined {
+  if (key.length <= maxBoundBytes && (end?.length ?? 0) <= maxBoundBytes) return undefined;
+  return { key: key.subarray(0, maxBoundBytes), end: shortEndFrom(end ?? key) };
+}
+
+/** The first short end that is not before the bound. */
+function shortEndFrom(bound: Uint8Array): Uint8Array {
+  if (bound.length <= maxBoundBytes) return bound;
+  const last = bound.subarray(0, maxBoundBytes).findLastIndex((byte) => byte < 0xff);
+  if (last < 0) return Uint8Array.of(0);
+  return Uint8Array.from(bound.subarray(0, last + 1), (byte, index) => (index === last ? byte + 1 : byte));
 }

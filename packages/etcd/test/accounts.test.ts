@@ -1,8 +1,6 @@
 /** The accounts of a current store, and its signed tokens. */
-import { internalsOf } from "@synod/client/internal";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { Access, type AccessOptions } from "../src/auth/access.ts";
-import { InternalAccounts } from "../src/auth/account-storage.ts";
 import { encodeAccounts } from "../src/auth/accounts-format.ts";
 import { addRole, noAccounts } from "../src/auth/accounts.ts";
 import { clusterSource, EtcdServer } from "../src/index.ts";
@@ -10,6 +8,7 @@ import { resetAccounts } from "../src/internal.ts";
 import type { Call } from "../src/server/method.ts";
 import { enableLogins, login, post, readError } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
+import { storeOf } from "../src/store.ts";
 
 const invalidToken = "etcdserver: invalid auth token";
 const needsLogin = "etcdserver: user name is empty";
@@ -32,16 +31,10 @@ async function otherServer(name = "test"): Promise<EtcdServer> {
   return other;
 }
 
-function internals() {
-  const found = internalsOf(server.store);
-  if (found === undefined) throw new Error("the client has no internals");
-  return found;
-}
-
 test("accounts add no revision, logins write nothing, and no key shows them", async () => {
-  const { version } = await internals().accounts();
+  const { version } = await storeOf(server.store).accounts();
   await Promise.all(Array.from({ length: 150 }, () => login(server)));
-  expect(await internals().accounts()).toMatchObject({ version, revision: 1 });
+  expect(await storeOf(server.store).accounts()).toMatchObject({ version, revision: 1 });
   expect(await server.store.range({ key: new Uint8Array(), end: Uint8Array.of(0) })).toMatchObject({ count: 0 });
 });
 
@@ -77,8 +70,8 @@ test("another node learns by itself that a user was deleted", async () => {
   await expect.poll(() => readError(other, own)).toBe(invalidToken);
 });
 
-function newAccess(options?: AccessOptions): Access {
-  const access = new Access(server.store, options);
+function newAccess(options?: AccessOptions, store = storeOf(server.store)): Access {
+  const access = new Access(store, options);
   onTestFinished(() => access.close());
   return access;
 }
@@ -103,20 +96,23 @@ test("two nodes that change the accounts at once keep both changes", async () =>
 });
 
 test("a late answer does not bring back earlier accounts", async () => {
-  const storage = new InternalAccounts(internals());
-  const [access, earlier] = [newAccess({ storage }), await storage.read()];
+  const store = storeOf(server.store);
+  const [access, earlier] = [newAccess({}, store), await store.accounts()];
+  const late = Promise.withResolvers<typeof earlier>();
+  vi.spyOn(store, "accounts").mockReturnValueOnce(late.promise);
+  const refreshed = access.refresh();
   await access.change((now) => addRole(now, "later"));
-  vi.spyOn(storage, "read").mockResolvedValueOnce(earlier);
-  expect((await access.refresh()).roles).toHaveProperty("later");
+  late.resolve(earlier);
+  expect((await refreshed).roles).toHaveProperty("later");
 });
 
 test("a node that has failed to follow the accounts does not keep using its copy", async () => {
-  const storage = new InternalAccounts(internals());
-  vi.spyOn(storage, "follow").mockThrowOnce(new Error("overloaded"));
-  const access = newAccess({ storage });
-  await access.ready();
+  const store = storeOf(server.store);
+  vi.spyOn(store, "accountsAfter").mockRejectedValue(new Error("overloaded"));
+  const access = newAccess({}, store);
+  await access.known();
   await post(server, "auth/role/add", { name: "missed" }, token);
-  await expect.poll(async () => (await access.ready(), access.accounts.roles)).toHaveProperty("missed");
+  expect((await access.known()).roles).toHaveProperty("missed");
 });
 
 test("readable accounts are replaced only by force, and root gets no empty password", async () => {
@@ -129,7 +125,7 @@ test("readable accounts are replaced only by force, and root gets no empty passw
 test.for(["", "no JSON", "null", "{}", '{"isEnabled":false}'])(
   "the accounts %j refuse every call until they are reset",
   async (text) => {
-    await internals().writeAccounts((await internals().accounts()).version, Buffer.from(text));
+    await storeOf(server.store).writeAccounts((await storeOf(server.store).accounts()).version, Buffer.from(text));
     await expect.poll(() => readError(server)).toContain("run synod reset-accounts");
     const restarted = await otherServer();
     for (const route of ["auth/status", "auth/authenticate", "auth/disable", "lease/grant", "cluster/member/list"]) {

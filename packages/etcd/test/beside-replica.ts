@@ -1,91 +1,123 @@
-/** A client in the thread of a replica, as on a separate node. A second replica stands for the leader's, and answers the session. */
-import { internalsOf, StoreClient } from "@synod/client/internal";
-import { newStore, Replica } from "@synod/machines";
+/** A node with its own replica. A second replica stands for the other nodes, whose writes the test may hold back. */
+import { KeyValueClient, NoQuorum } from "@synod/client";
+import { internalsOf, SessionStore, type Decode, type Encode } from "@synod/client/internal";
+import { newStore, Replica } from "@synod/machines/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { onTestFinished } from "vitest";
-import { EtcdServer } from "../src/index.ts";
+import { EtcdServer, type ClusterSource, type EtcdServerOptions } from "../src/index.ts";
+import { Access } from "../src/auth/access.ts";
+import type { Call } from "../src/server/method.ts";
+import { Context } from "../src/services/context.ts";
+import { ReplicaStore } from "../src/replica-store.ts";
+import { Store } from "../src/store.ts";
 import { RawClient } from "./raw-client.ts";
 
-type Encode = (writer: ByteWriter) => void;
-type Decode = (reader: ByteReader) => unknown;
-type Settle = (outcome: unknown) => void;
-type Options = { readonly isPatient?: boolean; readonly staleMs?: number } | undefined;
+type Answer = (encode: Encode, decode: Decode<unknown>, options?: { signal?: AbortSignal }) => Promise<unknown>;
 
-/** @param missedKey is written before the server starts, and the own replica stays behind */
-export async function startBesideReplica(missedKey?: string) {
-  const [own, leader] = [1, 2].map((node) => new Replica({ machine: newStore(), node })) as [Replica, Replica];
-  /** With `isStaleOwn`, the session asks the own replica for reads that accept any age. */
+export function newNode() {
+  const [own, others] = [1, 2].map((node) => new Replica({ machine: newStore(), node })) as [Replica, Replica];
   const state = {
+    /** The own replica gets the writes of other nodes only with its next command or read index. */
     isBehind: false,
-    isStaleOwn: false,
-    leaderReads: 0,
+    hasMajority: true,
+    readIndexes: 0,
     lastOwnBytes: 0,
     onOwnRead: (): void => undefined,
   };
   const followers = new Set<() => unknown>();
-  /** Each command answers all long polls. */
-  const polls: (() => void)[] = [];
-  let slot = 0;
   const missed: [Uint8Array, number][] = [];
-  /** Reads of the leader wait for this. */
-  const majority = { answered: undefined as Promise<void> | undefined };
+  let slot = 0;
 
-  /** The own replica applies a slot. Returns for each follower whether it has waited for that. */
-  function applyNext(): readonly unknown[] {
-    for (const [bytes, at] of missed.splice(0, 1)) own.machine.apply(new ByteReader(bytes), new ByteWriter(), at);
-    return [...followers].map((applied) => applied());
+  function catchUp(): void {
+    for (const [bytes, at] of missed.splice(0)) {
+      own.machine.apply(new ByteReader(bytes), new ByteWriter(), at);
+      for (const applied of [...followers]) applied();
+    }
   }
 
-  async function command(encode: Encode, decode: Decode): Promise<unknown> {
+  const command: Answer = async (encode, decode) => {
     const [bytes, reply] = [bytesOf(encode), new ByteWriter()];
-    leader.machine.apply(new ByteReader(bytes), reply, ++slot);
+    others.machine.apply(new ByteReader(bytes), reply, ++slot);
     missed.push([bytes, slot]);
-    if (!state.isBehind) applyNext();
-    for (const wake of polls.splice(0)) wake();
+    if (!state.isBehind) catchUp();
     return decode(new ByteReader(reply.view()));
-  }
+  };
+  const query: Answer = async (encode, decode) => decode(new ByteReader(others.answerNow(bytesOf(encode))));
+  const ofNode =
+    (answer: Answer): Answer =>
+    async (encode, decode) => {
+      if (!state.hasMajority) throw new NoQuorum({ afterMs: 0, reachable: 1, needed: 2 } as never);
+      if (answer === query) state.readIndexes += 1;
+      const answered = answer(encode, decode);
+      catchUp();
+      return answered;
+    };
 
-  async function query(encode: Encode, decode: Decode, options: Options): Promise<unknown> {
-    const asked = state.isStaleOwn && options?.staleMs === Infinity ? own : leader;
-    const answer = () => decode(new ByteReader(new Uint8Array(asked.answerNow(bytesOf(encode)) ?? [])));
-    if (options?.isPatient !== true) state.leaderReads += 1;
-    else if (!(Object(answer()).changes?.length > 0)) await new Promise<void>((wake) => polls.push(wake));
-    if (majority.answered !== undefined) await majority.answered;
-    return answer();
-  }
-
-  const withCallbacks =
-    (call: typeof query) => (encode: Encode, decode: Decode, resolve: Settle, reject: Settle, options: Options) =>
-      void call(encode, decode, options).then(resolve, reject);
-  const store = new StoreClient({
-    session: { command, query, submitCommand: withCallbacks(command), submitQuery: withCallbacks(query) },
-    localReplica: {
-      query(bytes: Uint8Array) {
-        const reply = own.answerNow(bytes);
-        state.onOwnRead();
-        state.lastOwnBytes = reply?.length ?? 0;
-        return reply;
-      },
-      follow: (applied: () => boolean) => (followers.add(applied), () => void followers.delete(applied)),
+  /** A client of another node. */
+  const store = new KeyValueClient(connectionOf(command, query));
+  const replicated = new ReplicaStore(new SessionStore(connectionOf(ofNode(command), ofNode(query))), {
+    query(bytes) {
+      const reply = own.answerNow(bytes);
+      state.lastOwnBytes = reply.length;
+      state.onOwnRead();
+      return reply;
     },
-    time: { now: () => 0 },
-    hasRevisions: true,
-    requireRevisions: () => undefined,
-    requireLeases: () => undefined,
-    requireAdministration: () => undefined,
-  } as never);
-  await internalsOf(store)?.status();
+    follow: (applied) => (followers.add(applied), () => void followers.delete(applied)),
+  });
   /** Writes one revision, as a client of another node would. */
   const put = (keys: readonly string[], sizeBytes = 1) =>
     store.transact({ success: keys.map((key) => ({ kind: "put", key, value: Buffer.alloc(sizeBytes, key) })) });
-  state.isBehind = missedKey !== undefined;
-  if (missedKey !== undefined) await put([missedKey]);
-  const view = async () => ({ leader: 1n, term: 1, index: 0, appliedIndex: 0, storedBytes: 0 });
-  const cluster = { clusterId: 1n, memberId: 1n, view };
-  const server = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
+  /** The store of a server on another node, which hears of no changes. */
+  const elsewhere = deafStoreOf(store);
+  return { state, store, put, own, catchUp, replicated, ownStore: new Store(replicated), elsewhere };
+}
+
+export function deafStoreOf(client: KeyValueClient): Store {
+  const changes = () => new Promise<never>(() => undefined);
+  return new Store(Object.assign(new SessionStore(internalsOf(client).connection), { changes }));
+}
+
+const view = async () => ({ leader: 1n, term: 1, index: 0, appliedIndex: 0, storedBytes: 0 });
+const oneMember: ClusterSource = { clusterId: 1n, memberId: 1n, view };
+
+/** What the services of a server on a new node use, for tests that call them without a socket. */
+export function newContext(node = newNode()) {
+  const access = new Access(node.ownStore);
+  const context = new Context(node.ownStore, oneMember, access);
+  onTestFinished(() => (context.feed.close(), access.close()));
+  return { ...node, context };
+}
+
+export function callWith(signal: AbortSignal = new AbortController().signal): Call {
+  return { signal, peer: {}, header: () => undefined } as unknown as Call;
+}
+
+/** Serves until the test ends. */
+export async function serve(store: Store, options: Partial<EtcdServerOptions> = {}) {
+  const server = await EtcdServer.startOn(store, { cluster: oneMember, host: "127.0.0.1", port: 0, ...options });
   const client = new RawClient(server.port);
   onTestFinished(() => (client.close(), server.close()));
-  return { state, store, client, put, own, majority, applyNext };
+  return { server, client };
+}
+
+/** @param missedKey is written before the server starts, and the own replica stays behind */
+export async function startBesideReplica(missedKey?: string) {
+  const node = newNode();
+  node.state.isBehind = missedKey !== undefined;
+  if (missedKey !== undefined) await node.put([missedKey]);
+  return { ...node, ...(await serve(node.ownStore)) };
+}
+
+function connectionOf(command: Answer, query: Answer): never {
+  const withCallbacks = (call: Answer) => (encode: Encode, decode: Decode<unknown>, resolve: never, reject: never) =>
+    void call(encode, decode).then(resolve, reject);
+  const allow = (): void => undefined;
+  return {
+    session: { command, query, submitCommand: withCallbacks(command), submitQuery: withCallbacks(query) },
+    time: { now: () => 0 },
+    hasRevisions: true,
+    ...{ requireRevisions: allow, requireLeases: allow, requireAdministration: allow },
+  } as never;
 }
 
 function bytesOf(encode: Encode): Uint8Array {

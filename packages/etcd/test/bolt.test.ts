@@ -8,8 +8,9 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { BoltFile } from "../src/snapshot/bolt-reader.ts";
 import { metaChecksum } from "../src/snapshot/bolt-format.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
-import { encodeKeys } from "../src/snapshot/encoded-keys.ts";
+import { encodeKeys } from "./encoded-keys.ts";
 import { KeyEntries } from "../src/snapshot/key-entries.ts";
+import { slowSteps } from "./slow-steps.ts";
 import { descriptorOf } from "./open-file.ts";
 
 let folder = "";
@@ -141,6 +142,7 @@ test("revisions above 32 bits keep their value and order", async () => {
 });
 
 test("other work runs while many keys are sorted, and while their pages are planned", async () => {
+  slowSteps();
   const keys = new KeyEntries();
   const record = { key: Buffer.from("k"), value: Buffer.alloc(0), createRevision: 2, version: 1, lease: 0n };
   keys.add(encodeKeys(Array.from({ length: 20_000 }, (_, index) => ({ ...record, modRevision: 20_001 - index }))));

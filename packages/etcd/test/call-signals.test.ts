@@ -1,35 +1,34 @@
 /** The signal of a call ends its work. */
-import { once } from "node:events";
 import { IncomingMessage, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { abortSignalOf, CloseSignal, whenAborted } from "../src/close-signal.ts";
-import { EtcdServer, type EtcdStore } from "../src/index.ts";
-import { RangeRequest, TxnRequest } from "../src/messages/kv.ts";
+import { TxnRequest } from "../src/messages/kv.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
 import { fromJson } from "../src/protobuf/json.ts";
 import type { Gateway, HttpRequest } from "../src/server/gateway.ts";
 import { serveHttp1 } from "../src/server/http.ts";
-import type { Call } from "../src/server/method.ts";
 import { readList } from "../src/services/lists.ts";
 import { RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
+import { Store, storeOf } from "../src/store.ts";
+import { callWith, newContext } from "./beside-replica.ts";
 
 const [key, end] = [Buffer.from("a"), Buffer.from("z")];
 
 test("a cancelled list does not read even its first page", async () => {
-  await using server = await startSynod();
+  const { context } = newContext();
   const receiver = { begin: vi.fn<() => void>(), take: vi.fn<() => void>() };
-  const list = readList(server.store, { key, end }, { signal: AbortSignal.abort() } as unknown as Call, receiver);
+  const list = readList(context, { key, end }, callWith(AbortSignal.abort()), {}, receiver);
   await expect(list).rejects.toMatchObject({ code: 1 });
   expect(receiver.take).not.toHaveBeenCalled();
 });
 
 test("of a thousand lists that wait for the store, only the cancelled ones end without a page", async () => {
-  await using server = await startSynod();
+  const { context } = newContext();
   const receiver = { begin: vi.fn<() => void>(), take: vi.fn<() => void>() };
   const signals = Array.from({ length: 1000 }, () => new CloseSignal());
-  const lists = signals.map((signal) => readList(server.store, { key, end }, { signal } as unknown as Call, receiver));
+  const lists = signals.map((signal) => readList(context, { key, end }, callWith(signal as never), {}, receiver));
   for (const signal of signals.slice(10)) signal.abort();
   const outcomes = await Promise.all(
     lists.map((list) =>
@@ -44,44 +43,12 @@ test("of a thousand lists that wait for the store, only the cancelled ones end w
 });
 
 test("a cancelled list of a single key does not wait for the store", async () => {
-  await using server = await startSynod();
+  const { context } = newContext();
   const signal = new CloseSignal();
   const receiver = { begin: vi.fn<() => void>(), take: vi.fn<() => void>() };
-  const list = readList(server.store, { key }, { signal } as unknown as Call, receiver);
+  const list = readList(context, { key }, callWith(signal as never), {}, receiver);
   signal.abort();
   await expect(list).rejects.toMatchObject({ code: 1 });
-});
-
-test("a store that only has the methods of a client gets an AbortSignal with a list", async () => {
-  const signal = new CloseSignal();
-  const range = (_: unknown, options: { signal: AbortSignal }) => once(options.signal, "abort").then(() => "aborted");
-  const list = readList({ range } as never, { key, end }, { signal } as unknown as Call, {} as never, false);
-  signal.abort();
-  expect(await list).toBe("aborted");
-});
-
-test.for(["Range", "RangeStream"])("a cancelled %s ends its read in a store that is not a client", async (method) => {
-  const listing = Promise.withResolvers<AbortSignal>();
-  const store = {
-    async range(range: { end?: Uint8Array }, options: { signal: AbortSignal }) {
-      if (range.end !== undefined) {
-        listing.resolve(options.signal);
-        await once(options.signal, "abort");
-      }
-      return { revision: 1, records: [], more: false, count: 0 };
-    },
-    async *changes() {},
-  } as unknown as EtcdStore;
-  const view = async () => ({ leader: 1n, term: 1, index: 0, appliedIndex: 0, storedBytes: 0 });
-  const cluster = { clusterId: 1n, memberId: 1n, view };
-  const server = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
-  const client = new RawClient(server.port);
-  onTestFinished(() => (client.close(), server.close()));
-  client.open(`/etcdserverpb.KV/${method}`).end(encodeFrame(RangeRequest, { key, range_end: end }));
-  const signal = await listing.promise;
-  expect(signal).toBeInstanceOf(AbortSignal);
-  client.close();
-  await once(signal, "abort");
 });
 
 test("a cancelled transaction stops reading its list", async () => {
@@ -90,9 +57,10 @@ test("a cancelled transaction stops reading its list", async () => {
   for (const name of "bcdefghijk")
     await server.store.transact({ success: [{ kind: "put", key: Buffer.from(name), value }] });
   const client = new RawClient(server.port);
-  const transact = server.store.transact.bind(server.store);
+  const transact = Store.prototype.transact.bind(storeOf(server.store));
+  onTestFinished(() => void vi.restoreAllMocks());
   const reading = new Promise((resolve) => {
-    vi.spyOn(server.store, "transact").mockImplementation((...given) => {
+    vi.spyOn(Store.prototype, "transact").mockImplementationOnce((...given) => {
       const reply = transact(...given);
       client.close();
       resolve(reply.then(() => "complete"));

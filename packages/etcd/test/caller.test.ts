@@ -4,7 +4,8 @@ import { addRole, addUser, enable, grantPermission, grantRole, merge, noAccounts
 import { Caller } from "../src/auth/caller.ts";
 import { GuardedStore } from "../src/auth/guarded-store.ts";
 import { peerOf } from "../src/server/peer.ts";
-import { storeForKey } from "../src/services/turns.ts";
+import { requireKey } from "../src/services/turns.ts";
+import type { Access } from "../src/auth/access.ts";
 
 const enabled = enable(grantRole(addUser(noAccounts, "root", undefined), "root", "root"));
 
@@ -21,29 +22,28 @@ test.for([
   else check.toThrow("etcdserver: permission denied");
 });
 
-test.for(["renewLease", "revokeLease"] as const)("a read certificate does not allow %s", async (method) => {
-  const store = new GuardedStore({ [method]: async () => 1 } as never, new Caller(noAccounts, undefined, "read"));
-  await expect(store[method](1n)).rejects.toThrow("etcdserver: permission denied");
-});
+function guarded(store: object, caller: Caller): GuardedStore {
+  const run: Access["run"] = async (_, check, use) => (check(caller), use(store as never, caller));
+  return new GuardedStore({ run } as Access, {} as never);
+}
 
-test("a user gets no changes of a key that it may not read", () => {
-  const caller = new Caller(addUser(enabled, "user", undefined), "user", "administer");
-  const store = new GuardedStore({ changes: () => [] } as never, caller);
-  expect(() => store.changes({ key: Buffer.from("a") })).toThrow("etcdserver: permission denied");
+test.for(["renewLease", "revokeLease"] as const)("a read certificate does not allow %s", async (method) => {
+  const store = guarded({ [method]: async () => 1 }, new Caller(noAccounts, undefined, "read"));
+  await expect(store[method](1n)).rejects.toThrow("etcdserver: permission denied");
 });
 
 test.for([
   ["read", "etcdserver: permission denied"],
   ["write", "etcdserver: key is not provided"],
 ] as const)("with a %s certificate, an unlock without a key fails with %s", async ([permission, message]) => {
-  const backing = { access: { of: async () => new Caller(noAccounts, undefined, permission) } };
-  await expect(storeForKey(backing as never, Buffer.alloc(0), {} as never)).rejects.toThrow(message);
+  const context = { access: { of: async () => new Caller(noAccounts, undefined, permission) } };
+  await expect(requireKey(context as never, Buffer.alloc(0), {} as never)).rejects.toThrow(message);
 });
 
 test("a lease is not revoked if its keys could not be checked", async () => {
   const caller = new Caller(addUser(enabled, "user", undefined), "user", "administer");
   const unchecked = { lease: () => Promise.reject(new Error("overloaded")), revokeLease: async () => 1 };
-  await expect(new GuardedStore(unchecked as never, caller).revokeLease(1n)).rejects.toThrow("overloaded");
+  await expect(guarded(unchecked, caller).revokeLease(1n)).rejects.toThrow("overloaded");
 });
 
 test("an import changes no user or role that exists, and leaves logins on", () => {

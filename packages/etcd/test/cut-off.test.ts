@@ -4,49 +4,33 @@
  */
 import { once } from "node:events";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { clusterSource, EtcdConnection, EtcdServer, type EtcdStore } from "../src/index.ts";
+import { clusterSource, EtcdConnection, EtcdServer } from "../src/index.ts";
 import { awaitNewestWrites, withMajorityFirst } from "../src/internal.ts";
 import { Nothing, StatusResponse } from "../src/messages/cluster.ts";
 import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
-import type { Backing } from "../src/services/backing.ts";
+import type { Context } from "../src/services/context.ts";
+import { newNode } from "./beside-replica.ts";
 import { healthPages } from "../src/services/health.ts";
 import { post } from "./json-calls.ts";
 import { answerOf, messagesOf, RawClient } from "./raw-client.ts";
 
 const key = Buffer.from("a");
-const record = { key, value: key, createRevision: 2, modRevision: 2, version: 1, lease: 0n };
-
-let hasMajority = false;
-/** Whether the store has no revisions yet. They can begin only with all nodes. */
-/** The record of the accounts, which is at the empty key. The node's own data are older and do not contain it. */
-let accounts: readonly unknown[] = [];
+let node: ReturnType<typeof newNode>;
 
 /** The leaders that the next reports of the nodes name; afterwards none. */
 let leaders: number[] = [];
 
-const store = {
-  range: async (range: { readonly key: Uint8Array; readonly staleMs?: number }) => {
-    const isOwn = range.staleMs === Infinity;
-    if (!isOwn && !hasMajority) throw Object.assign(new Error("no quorum"), { _tag: "NoQuorum" });
-    const newest = isOwn ? [] : accounts;
-    const records = range.key.length === 0 ? newest : [record];
-    return { revision: 2, records, more: false, count: records.length };
-  },
-  changes: async function* ({ signal }: { readonly signal: AbortSignal }) {
-    await once(signal, "abort");
-    yield* [];
-  },
-} as unknown as EtcdStore;
-
 let server: EtcdServer;
 let client: RawClient;
 beforeEach(async () => {
-  [hasMajority, accounts, leaders] = [false, [], []];
+  [node, leaders] = [newNode(), []];
+  await node.put(["a"]);
+  node.state.hasMajority = false;
   const status = async () => ({ leader: leaders.shift() ?? 0, roles: [], sentMessages: 0 });
   const cluster = clusterSource({ name: "test", node: 1, members: () => [], status });
-  server = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
+  server = await EtcdServer.startOn(node.ownStore, { cluster, host: "127.0.0.1", port: 0 });
   client = new RawClient(server.port);
 });
 afterEach(async () => {
@@ -58,26 +42,27 @@ const read = (serializable: boolean) =>
   client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], { key, serializable });
 
 test("serializable reads are answered if the node has reached a majority since its start, others are not", async () => {
-  hasMajority = true;
+  node.state.hasMajority = true;
   await read(true);
-  hasMajority = false;
+  node.state.hasMajority = false;
   expect(await read(true)).toMatchObject({ count: 1, header: { revision: 2 } });
   await expect(read(false)).rejects.toThrow("14: etcdserver: request timed out");
 });
 
 test("the first serializable read is answered if the majority was lost after the node learned the users", async () => {
-  hasMajority = true;
-  // The node reads the users for this call, but its refusal has no revision.
-  expect((await post(server, "kv/compaction", { revision: 0 })).error).toContain("compacted");
-  hasMajority = false;
+  node.state.hasMajority = true;
+  // The node reads the users for this call, but its answer has no revision.
+  await post(server, "cluster/member/list");
+  node.state.hasMajority = false;
   expect(await read(true)).toMatchObject({ count: 1 });
 });
 
 test("nobody can read before the node knows the users, which may be newer than its own data", async () => {
-  const enabled = { isEnabled: true, revision: 2, users: {}, roles: {}, logins: [] };
-  accounts = [{ ...record, value: Buffer.from(JSON.stringify(enabled)) }];
+  const enabled = { isEnabled: true, revision: 2, users: {}, roles: {} };
+  node.state.isBehind = true;
+  await node.elsewhere.writeAccounts(0, Buffer.from(JSON.stringify(enabled)));
   await expect(read(true)).rejects.toThrow("14: etcdserver: request timed out");
-  hasMajority = true;
+  node.state.hasMajority = true;
   await expect(read(true)).rejects.toThrow("3: etcdserver: user name is empty");
 });
 
@@ -110,7 +95,7 @@ test("calls and streams that require a leader are refused", async () => {
   const request = encodeFrame(RangeRequest, { key, serializable: true });
   expect(await client.send("/etcdserverpb.KV/Range", request, hasLeader)).toMatchObject(refused);
   expect(await client.send("/etcdserverpb.Watch/Watch", Buffer.alloc(0), hasLeader)).toMatchObject(refused);
-  hasMajority = true;
+  node.state.hasMajority = true;
   expect(await client.send("/etcdserverpb.KV/Range", request, hasLeader)).toMatchObject({ status: "0" });
 });
 
@@ -128,7 +113,7 @@ test("a request above 2 MiB is refused before it has arrived", async () => {
 });
 
 test("a stream that requires a leader ends, and another one stays open without reporting progress", async () => {
-  hasMajority = true;
+  node.state.hasMajority = true;
   const [strict, other] = [hasLeader, {}].map((headers) => client.open("/etcdserverpb.Watch/Watch", headers));
   if (strict === undefined || other === undefined) throw new Error("two streams were opened");
   const ended = answerOf(strict);
@@ -136,7 +121,7 @@ test("a stream that requires a leader ends, and another one stays open without r
     stream.write(encodeFrame(WatchRequest, { create_request: { key } }));
     await once(stream, "response");
   }
-  hasMajority = false;
+  node.state.hasMajority = false;
   other.write(encodeFrame(WatchRequest, { progress_request: {} }));
   expect(await ended).toMatchObject({ status: "14", text: "etcdserver: no leader" });
   other.write(encodeFrame(WatchRequest, { cancel_request: {} }));
@@ -151,39 +136,38 @@ test("the status says that there is no leader, and has details only if the node 
   const status = () => client.call("/etcdserverpb.Maintenance/Status", [Nothing, StatusResponse], {});
   const errors = ["etcdserver: no leader"];
   expect(await status()).toMatchObject({ leader: 0n, errors, header: { revision: 0 } });
-  hasMajority = true;
+  node.state.hasMajority = true;
   await read(true);
-  hasMajority = false;
+  node.state.hasMajority = false;
   expect(await status()).toMatchObject({ leader: 0n, errors, header: { revision: 2 } });
 });
 
 test("an import from a member without a majority is refused", async () => {
-  hasMajority = true;
+  node.state.hasMajority = true;
   using source = await EtcdConnection.open({ endpoints: [`127.0.0.1:${server.port}`] });
   await awaitNewestWrites(source);
-  hasMajority = false;
+  node.state.hasMajority = false;
   await expect(awaitNewestWrites(source)).rejects.toThrow("may lack the newest writes");
 });
 
 test("a copy prefers the endpoint that has a majority, and keeps the order if none has", async () => {
   const status = async () => ({ leader: 2, roles: [], sentMessages: 0 });
   const cluster = clusterSource({ name: "test", node: 2, members: () => [], status });
-  let isWorking = true;
-  const range: EtcdStore["range"] = (asked) => store.range(isWorking ? { ...asked, staleMs: Infinity } : asked);
-  await using other = await EtcdServer.start({ store: { ...store, range }, cluster, host: "127.0.0.1", port: 0 });
+  const { state, ownStore } = newNode();
+  await using other = await EtcdServer.startOn(ownStore, { cluster, host: "127.0.0.1", port: 0 });
   const endpoints = [server, other].map(({ port }) => `127.0.0.1:${port}`);
   expect(await withMajorityFirst({ endpoints })).toEqual({ endpoints: endpoints.toReversed() });
-  isWorking = false;
+  state.hasMajority = false;
   expect(await withMajorityFirst({ endpoints })).toEqual({ endpoints });
 });
 
 test("a member with a failed role is neither healthy nor ready, but alive", async () => {
-  hasMajority = true;
+  node.state.hasMajority = true;
   const pages = async (failedNode: number) => {
     const failed = { node: failedNode, role: "acceptor", running: false, failure: "EIO", report: undefined } as const;
     const status = async () => ({ leader: 3, roles: [failed], sentMessages: 0 });
     const cluster = clusterSource({ name: "test", node: 1, members: () => [], status });
-    await using member = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
+    await using member = await EtcdServer.startOn(node.ownStore, { cluster, host: "127.0.0.1", port: 0 });
     const paths = ["/health", "/readyz", "/livez", "/health?serializable=true"];
     const answers = await Promise.all(paths.map((path) => fetch(`http://127.0.0.1:${member.port}${path}`)));
     const { errors = [] } = await post(member, "maintenance/status");
@@ -194,12 +178,12 @@ test("a member with a failed role is neither healthy nor ready, but alive", asyn
 });
 
 test("/health starts its read before the status has answered, because each may take a round trip", async () => {
-  hasMajority = true;
-  using range = vi.spyOn(store, "range");
+  node.state.hasMajority = true;
+  using range = vi.spyOn(node.ownStore, "status");
   const { promise: viewed, resolve } = Promise.withResolvers<void>();
   const view = () => viewed.then(() => ({ leader: 3n }));
-  const backing = { store, access: { ready: async () => undefined }, cluster: {}, view };
-  const answer = healthPages(backing as unknown as Backing).get("/health")?.(new URLSearchParams());
+  const context = { store: node.ownStore, access: { known: async () => undefined }, cluster: {}, view };
+  const answer = healthPages(context as unknown as Context).get("/health")?.(new URLSearchParams());
   expect(range).toHaveBeenCalledOnce();
   resolve();
   expect(await answer).toMatchObject({ status: 200 });

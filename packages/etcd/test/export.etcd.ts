@@ -7,6 +7,7 @@ import { downloadSnapshot, EtcdConnection, exportToEtcd } from "../src/index.ts"
 import { RealEtcd } from "./real-etcd.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 import { etcdctl } from "./transcript.ts";
+import { Store } from "../src/store.ts";
 
 function put({ store }: SynodServer, key: string, value: string, lease = 0n) {
   const operation = { kind: "put", key: Buffer.from(key), value: Buffer.from(value), lease } as const;
@@ -104,7 +105,7 @@ test("a lease that is shorter than the export keeps its keys", async () => {
   using connection = await EtcdConnection.open({ endpoints: [etcd.endpoint] });
   // The lease is short only for the export, so that it needs no renewals in Synod.
   const lease = await synod.store.lease(77n);
-  vi.spyOn(synod.store, "lease").mockResolvedValue({ ...lease, ttlSeconds: 2 });
+  using _ = vi.spyOn(Store.prototype, "lease").mockResolvedValue({ ...lease, ttlSeconds: 2 });
   const call = connection.call.bind(connection);
   vi.spyOn(connection, "call").mockImplementation(async (path, ...rest) => {
     if (path.endsWith("UserAdd")) {

@@ -3,62 +3,54 @@ import { StoreError } from "@synod/client";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WatchResponse } from "../src/messages/watch.ts";
 import { decode } from "../src/protobuf/decode.ts";
-import type { Backing } from "../src/services/backing.ts";
-import { StepQueue, steps } from "../src/step-queue.ts";
-import type { ChangesOptions, RevisionChanges } from "../src/store.ts";
 import type { Events } from "../src/watch/events.ts";
 import { Feed } from "../src/watch/feed.ts";
 import { Watcher, type WatcherEnds } from "../src/watch/watcher.ts";
 import { countAlive } from "./garbage.ts";
+import { scheduler } from "../src/scheduler.ts";
+import { isWithin } from "../src/ranges.ts";
+import type { KeyChange, RevisionChanges, Store } from "../src/store.ts";
 
 type Request = ConstructorParameters<typeof Watcher>[1];
 
 const numbers = { createRevision: 2, modRevision: 2, version: 1, lease: 0n };
 
-/** A store whose changes are those that the test tells. */
+/** A store whose changes are those that the test tells. Each read waits for one revision. */
 function newStore() {
-  const asked: string[] = [];
-  const previous: (boolean | undefined)[] = [];
-  let requests = 0;
-  let tell: (changes: RevisionChanges | undefined) => void = () => undefined;
-  const changes = ({ key, end = new Uint8Array(), from, signal, ...options }: ChangesOptions) => {
-    previous.push(options.previous);
-    asked.push(`${text(key)} to ${text(end)} from ${from}`);
-    const waiting: (RevisionChanges | undefined)[] = [];
-    let wake = (): void => undefined;
-    const tellThis: typeof tell = (told) => {
-      waiting.push(told);
-      wake();
-    };
-    tell = tellThis;
-    signal?.addEventListener("abort", () => tellThis(undefined));
-    return {
-      requestProgress: () => void (requests += 1),
-      async *[Symbol.asyncIterator]() {
-        for (;;) {
-          while (waiting.length === 0) await new Promise<void>((resolve) => (wake = resolve));
-          const told = waiting.shift();
-          if (told === undefined) return;
-          yield told;
-        }
-      },
-    };
+  /** The reads of the feed, and those of single watches. */
+  const [followed, asked]: [string[], string[]] = [[], []];
+  const log: { readonly revision: number; readonly changes: readonly KeyChange[] }[] = [];
+  const waiting: (() => void)[] = [];
+  const history: Store["history"] = async ({ key, end, from, previous, mayWait }, { signal, isLong } = {}) => {
+    const notes = `${previous === true ? " with previous" : ""}${isLong || mayWait ? "" : " at once"}`;
+    (isLong ? asked : followed).push(`${text(key)} to ${text(end ?? new Uint8Array())} from ${from.slot}${notes}`);
+    for (;;) {
+      if (signal?.aborted === true) throw new Error("cancelled");
+      const { revision, changes = [] } = log.find((each) => each.revision >= from.slot) ?? {};
+      if (revision !== undefined) {
+        const within = changes.filter(({ record }) => isWithin({ key, end }, record.key));
+        return {
+          revision,
+          next: { slot: revision + 1, index: 0 },
+          changes: within.map((each) => ({ ...each, revision })),
+        };
+      }
+      await new Promise<void>((wake) => (waiting.push(wake), signal?.addEventListener("abort", wake)));
+    }
   };
-  const backing = { store: { changes }, header: () => ({}) } as unknown as Backing;
+  const store = { history } as Store;
+  const context = { store, feed: new Feed(store), header: () => ({}) };
+  // These tests count turns of the event loop, which must not depend on the machine's speed.
+  const admits = vi.spyOn(scheduler, "admits").mockReturnValue(true);
+  onTestFinished(() => admits.mockRestore());
   const tellAll = async (revision: number, keys: readonly string[], value = Buffer.alloc(0)): Promise<void> => {
-    const changed = keys.map((key) => ({ kind: "put", record: { key: Buffer.from(key), value, ...numbers } }));
-    tell({ revision, changes: changed } as unknown as RevisionChanges);
+    const changes = keys.map((key) => ({ kind: "put", record: { key: Buffer.from(key), value, ...numbers } }) as const);
+    log.push({ revision, changes });
+    for (const wake of waiting.splice(0)) wake();
     await settled();
   };
-  return {
-    asked,
-    previous,
-    requests: () => requests,
-    backing,
-    feed: new Feed(backing),
-    tellAll,
-    tell: (revision: number, ...keys: readonly string[]) => tellAll(revision, keys),
-  };
+  const tell = (revision: number, ...keys: readonly string[]) => tellAll(revision, keys);
+  return { followed, asked, context, feed: context.feed, admits, tellAll, tell };
 }
 
 /** Everything that needs no event of the system has happened. */
@@ -71,102 +63,103 @@ const fastClient = { send: () => undefined, sendPast: () => undefined, room: asy
 function follower(key: string, end?: string) {
   const taken: number[] = [];
   const take = ({ revision }: RevisionChanges): void => void taken.push(revision);
-  return { key: Buffer.from(key), end: end === undefined ? undefined : Buffer.from(end), take, missed() {}, taken };
+  return {
+    key: Buffer.from(key),
+    end: end === undefined ? undefined : Buffer.from(end),
+    take,
+    missed() {},
+    failed() {},
+    taken,
+  };
 }
 
-test("the store reports only changes of the range that contains all watches", async () => {
-  const { feed, asked, tell } = newStore();
+test("the feed reads only the range that contains all watches", async () => {
+  const { feed, followed, tell } = newStore();
   await feed.reach(5);
-  expect([feed.position, asked]).toEqual([5, []]);
+  expect([feed.position, followed]).toEqual([5, []]);
   const [first, inner, last] = [follower("b", "d"), follower("c"), follower("x")];
   feed.join(first);
   feed.join(inner);
-  expect(asked).toEqual([`"b" to "d" from 6`]);
+  expect(followed).toEqual([`"b" to "d" from 6`]);
   await tell(7, "c");
+  // This one is already under way. It lacks the change for the new watch, so it is read again.
+  const telling = tell(8, "x", "b");
   feed.join(last);
-  // This one was already under way. It may lack changes for the new watch, so the store reports it again.
-  await tell(9, "b");
-  expect(asked.slice(1)).toEqual([`"b" to "x\\u0000" from 8`]);
-  expect([first.taken, inner.taken, last.taken]).toEqual([[7], [7], []]);
-  await tell(8, "x");
-  await tell(9, "b");
-  expect([first.taken, inner.taken, last.taken]).toEqual([[7, 9], [7], [8]]);
+  await telling;
+  expect([first.taken, inner.taken, last.taken]).toEqual([[7, 8], [7], [8]]);
   feed.leave(last);
   feed.leave(inner);
   await tell(12);
-  expect(asked.slice(2)).toEqual([`"b" to "d" from 13`]);
+  expect(followed.at(-1)).toBe(`"b" to "d" from 13`);
   feed.leave(first);
-  await tell(14);
   await feed.reach(20);
-  expect([feed.position, asked.length]).toEqual([20, 3]);
-  feed.close();
+  expect([feed.position, followed.at(-1)]).toEqual([20, `"b" to "d" from 13`]);
 });
 
-test("a revision that changed only other keys is reached by a progress report", async () => {
-  const { feed, tell, requests } = newStore();
+test("a revision that changed only other keys is reached by a read that does not wait", async () => {
+  const { feed, tell, followed } = newStore();
   feed.join(follower("a"));
   let isReached = false;
   const reaching = feed.reach(3).then(() => (isReached = true));
-  expect(requests()).toBe(1);
-  // This report was already under way when revision 3 was written.
   await tell(2);
-  expect([isReached, requests()]).toEqual([false, 2]);
+  expect([isReached, followed.at(-1)]).toEqual([false, `"a" to "a\\u0000" from 3 at once`]);
   await tell(3);
   await reaching;
   feed.close();
 });
 
-test("previous values are requested only for watches that want them", async () => {
-  const { feed, previous, tell } = newStore();
-  feed.join(follower("a"));
-  feed.join({ ...follower("a"), wantsPrevious: true });
-  await tell(1);
-  expect(previous).toEqual([false, true]);
+test("previous values are read only while a watch wants them", async () => {
+  const { feed, followed } = newStore();
+  const arePreviousReadWith = async (joining: Parameters<Feed["join"]>[0]) => {
+    feed.join(joining);
+    await settled();
+    return followed.at(-1)?.endsWith("with previous");
+  };
+  expect(await arePreviousReadWith(follower("a"))).toBe(false);
+  expect(await arePreviousReadWith({ ...follower("a"), wantsPrevious: true })).toBe(true);
+  expect(await arePreviousReadWith(follower("x"))).toBe(true);
   feed.close();
 });
 
 test.each([
   ["other keys", follower("a", "z")],
   ["previous values", { ...follower("b", "c"), wantsPrevious: true }],
-])("after a watch of %s has left, they are no longer requested, even if changes never pause", async (_, wide) => {
-  const { feed, asked, previous, tell } = newStore();
+])("after a watch of %s has left, they are no longer read, even if changes never pause", async (_, wide) => {
+  const { feed, followed, tell } = newStore();
   const stays = follower("b", "c");
   feed.join(wide);
   feed.join(stays);
   feed.leave(wide);
   const revisions = Array.from({ length: 1005 }, (_, index) => index + 1);
   for (const revision of revisions) await tell(revision, "b");
-  expect([asked.slice(1), previous.slice(1)]).toEqual([[`"b" to "c" from 1001`], [false]]);
-  expect(stays.taken).toEqual(revisions);
+  expect([followed.at(-1), stays.taken]).toEqual([`"b" to "c" from 1006`, revisions]);
   feed.close();
 });
 
 test("one revision with many changes is enough for the feed to narrow its range", async () => {
-  const { feed, asked, tellAll } = newStore();
+  const { feed, followed, tellAll } = newStore();
   const wide = follower("a", "z");
   feed.join(wide);
   feed.join(follower("b", "c"));
   feed.leave(wide);
   await tellAll(1, new Array<string>(1000).fill("x"));
-  expect(asked.slice(1)).toEqual([`"b" to "c" from 2`]);
+  expect(followed.at(-1)).toBe(`"b" to "c" from 2`);
   feed.close();
 });
 
-test("a feed whose watches have all left does not subscribe again, and forgets their range", async () => {
-  const { feed, asked } = newStore();
+test("a feed whose watches have all left reads no more, and forgets their range", async () => {
+  const { feed, followed } = newStore();
   const short = [follower("a"), follower("z")];
   for (const each of short) feed.join(each);
   for (const each of short) feed.leave(each);
   await settled();
   feed.join(follower("b", "c"));
-  expect(asked.slice(1)).toEqual([`"b" to "c" from 1`]);
+  expect(followed.slice(1)).toEqual([`"b" to "c" from 1`]);
   feed.close();
 });
 
 test("watches that come and go do not make the feed examine thousands of others each time", async () => {
-  const admits = vi.spyOn(StepQueue.prototype, "admitsAtOnce").mockReturnValue(true);
-  onTestFinished(() => admits.mockRestore());
-  const { feed, asked, tell } = newStore();
+  const { feed, followed, tell } = newStore();
   for (let left = 9999; left > 0; left--) feed.join(follower("a", "b"));
   const examined = vi.fn(() => false);
   feed.join(Object.defineProperty(follower("a"), "wantsPrevious", { get: examined }));
@@ -180,16 +173,7 @@ test("watches that come and go do not make the feed examine thousands of others 
   }
   expect(examined).not.toHaveBeenCalled();
   await tell(10);
-  expect(asked.at(-1)).toBe(`"a" to "b" from 11`);
-  feed.close();
-});
-
-test("previous values are still requested after a watch of other keys has joined that wants none", async () => {
-  const { feed, previous } = newStore();
-  feed.join({ ...follower("a"), wantsPrevious: true });
-  feed.join(follower("x"));
-  await settled();
-  expect(previous).toEqual([true, true]);
+  expect(followed.at(-1)).toBe(`"a" to "b" from 11`);
   feed.close();
 });
 
@@ -222,20 +206,17 @@ function slowWatch(place: ConstructorParameters<typeof Watcher>[3], key: string,
   const read = async (): Promise<void> => {
     makeRoom();
     await settled();
-    await steps.wait();
-    await settled();
   };
   return { watcher, sent, makeRoom, read };
 }
 
 test("the watches of a stream send their backlogs one message at a time, and a new change overtakes none", async () => {
-  const { backing, feed, tell } = newStore();
+  const { context, feed, tell } = newStore();
   await feed.reach(5);
-  const { sent, makeRoom, read } = slowWatch({ backing, feed }, "a", 2);
+  const { sent, makeRoom, read } = slowWatch(context, "a", 2);
   await tell(6, "a");
   makeRoom();
   await tell(7, "a");
-  await steps.wait();
   await settled();
   expect(sent).toEqual([6]);
   for (let left = 3; left > 0; left--) await read();
@@ -244,10 +225,10 @@ test("the watches of a stream send their backlogs one message at a time, and a n
 });
 
 test("a watch that has sent its backlog or was closed does not count as one that waits", async () => {
-  const { backing, feed, tell, tellAll } = newStore();
+  const { context, feed, tell, tellAll } = newStore();
   await feed.reach(5);
-  const [done, closed] = [slowWatch({ backing, feed }, "a"), slowWatch({ backing, feed }, "a")];
-  slowWatch({ backing, feed }, "b");
+  const [done, closed] = [slowWatch(context, "a"), slowWatch(context, "a")];
+  slowWatch(context, "b");
   await settled();
   await tell(6, "a");
   await done.read();
@@ -259,9 +240,9 @@ test("a watch that has sent its backlog or was closed does not count as one that
 });
 
 test("a watch that is closed while it catches up gives its turn to the next one of its stream", async () => {
-  const { backing, feed, asked } = newStore();
+  const { context, feed, asked } = newStore();
   await feed.reach(9);
-  const { watcher, read } = slowWatch({ backing, feed }, "a", 2);
+  const { watcher, read } = slowWatch(context, "a", 2);
   await read();
   expect(asked).toHaveLength(1);
   watcher.close();
@@ -271,9 +252,9 @@ test("a watch that is closed while it catches up gives its turn to the next one 
 });
 
 test("a watch keeps changes while its client is busy, sends them in order, and reports no progress meanwhile", async () => {
-  const { backing, feed, asked, tell } = newStore();
+  const { context, feed, asked, tell } = newStore();
   await feed.reach(5);
-  const { watcher, sent, read } = slowWatch({ backing, feed }, "a");
+  const { watcher, sent, read } = slowWatch(context, "a");
   await tell(6, "a");
   await tell(7, "a");
   await read();
@@ -282,14 +263,14 @@ test("a watch keeps changes while its client is busy, sends them in order, and r
   await read();
   await read();
   expect([sent, watcher.isCurrent]).toEqual([[6, 7, 8], true]);
-  expect(asked).toHaveLength(1);
+  expect(asked).toEqual([]);
   feed.close();
 });
 
 test("after 16 MiB, the watch that has waited longest reads from the store, from its first unsent change on", async () => {
-  const { backing, feed, asked, tellAll } = newStore();
+  const { context, feed, asked, tellAll } = newStore();
   await feed.reach(5);
-  const [first, second] = [slowWatch({ backing, feed }, "a"), slowWatch({ backing, feed }, "b")];
+  const [first, second] = [slowWatch(context, "a"), slowWatch(context, "b")];
   await settled();
   const value = Buffer.alloc(5 * 1024 * 1024);
   await tellAll(40, ["a"], value);
@@ -299,56 +280,59 @@ test("after 16 MiB, the watch that has waited longest reads from the store, from
   await tellAll(70, ["b"], value);
   asked.length = 0;
   for (const { read } of [first, second, second]) await read();
-  expect([first.sent, second.sent]).toEqual([[40], [60, 70]]);
+  expect([first.sent, second.sent]).toEqual([
+    [40, 70],
+    [60, 70],
+  ]);
   // Earlier revisions may be compacted.
-  expect(asked).toEqual([`"a" to "" from 50`]);
+  expect(asked[0]).toBe(`"a" to "" from 50`);
   feed.close();
 });
 
 test("the watches of a stream share one revision of any size, and none reads it again", async () => {
-  const { backing, feed, asked, tell, tellAll } = newStore();
+  const { context, feed, asked, tell, tellAll } = newStore();
   await feed.reach(5);
-  const { sent, read } = slowWatch({ backing, feed }, "a", 2);
+  const { sent, read } = slowWatch(context, "a", 2);
   await tellAll(6, new Array<string>(40_000).fill("a"), Buffer.alloc(500));
   await tell(7, "a");
   await tell(8, "a");
   for (let left = 4; left > 0; left--) await read();
-  expect([sent, asked.length]).toEqual([[6, 6, 7, 7], 1]);
+  expect([sent, asked.length]).toEqual([[6, 6, 7, 7], 0]);
   feed.close();
 });
 
 test.each([
-  ["the same range share their list of changes", () => "b", [6]],
-  ["different ranges give up their lists at the limit", (index: number) => `b${index}`, []],
-])("many watches of %s", async (_, endOf, sent) => {
-  const { backing, feed, tellAll } = newStore();
+  ["the same range share their list of changes", () => "b", false],
+  ["different ranges give up their lists at the limit", (index: number) => `b${index}`, true],
+])("many watches of %s", async (_, endOf, readsAgain) => {
+  const { context, feed, asked, tellAll } = newStore();
   await feed.reach(5);
-  const watches = Array.from({ length: 120 }, (_, index) => slowWatch({ backing, feed }, "a", 1, endOf(index)));
+  const watches = Array.from({ length: 120 }, (_, index) => slowWatch(context, "a", 1, endOf(index)));
   await settled();
   await tellAll(6, [...new Array<string>(10_000).fill("a"), ...watches.map((_, index) => `b${index}`)]);
   await watches[0]?.read();
-  expect(watches[0]?.sent).toEqual(sent);
+  expect([watches[0]?.sent, asked.length > 0]).toEqual([[6], readsAgain]);
   feed.close();
 });
 
 test("the references of many watches to small changes count for the limit, too", async () => {
-  const { backing, feed, asked, tell } = newStore();
+  const { context, feed, asked, tell } = newStore();
   await feed.reach(5);
-  const { read } = slowWatch({ backing, feed }, "a", 1000);
+  const { read } = slowWatch(context, "a", 1000);
   for (let revision = 6; revision < 140; revision++) await tell(revision, "a");
   await read();
-  expect(asked.at(-1)).toBe(`"a" to "" from 6`);
+  expect(asked[0]).toBe(`"a" to "" from 6`);
   feed.close();
 });
 
 test("a watch that has long had no change continues where the feed has lost its place, not at its last change", async () => {
-  const { backing, feed, asked, tell } = newStore();
+  const { context, feed, asked, tell } = newStore();
   await feed.reach(5);
   const request = { key: Buffer.from("a"), range_end: Buffer.alloc(0), filters: [], prev_kv: false };
   const ends = { room: () => Promise.resolve(), ...newTurns() };
-  const watcher = new Watcher(1, request as unknown as Request, 6, { backing, feed }, ends as unknown as WatcherEnds);
+  const watcher = new Watcher(1, request as unknown as Request, 6, context, ends as unknown as WatcherEnds);
   watcher.start();
-  await tell(50);
+  await tell(60);
   watcher.missed(51);
   await settled();
   expect(asked.at(-1)).toBe(`"a" to "" from 51`);
@@ -357,13 +341,13 @@ test("a watch that has long had no change continues where the feed has lost its 
 });
 
 test("a watch that catches up sends a revision of any size in a message of its own", async () => {
-  const { backing, feed, tell, tellAll } = newStore();
+  const { context, feed, tell, tellAll } = newStore();
   await feed.reach(9);
   const request = { key: Buffer.from("a"), range_end: Buffer.from("b"), filters: [], prev_kv: false };
   const sent: unknown[] = [];
   const sendPast = (events: Buffer): undefined => void sent.push(decode(WatchResponse, events).events.length);
   const ends = { ...fastClient, sendPast, failed: (why: unknown) => sent.push(why) };
-  const watcher = new Watcher(1, request as unknown as Request, 6, { backing, feed }, { ...ends, ...newTurns() });
+  const watcher = new Watcher(1, request as unknown as Request, 6, context, { ...ends, ...newTurns() });
   watcher.start();
   await settled();
   await tell(6, "a");
@@ -376,54 +360,42 @@ test("a watch that catches up sends a revision of any size in a message of its o
 });
 
 test("a watch that catches up keeps its turn until it has sent a first revision above 1 MiB", async () => {
-  const { backing, feed, asked, tellAll } = newStore();
+  const { context, feed, asked, tellAll } = newStore();
   await feed.reach(9);
-  const { sent, read } = slowWatch({ backing, feed }, "a", 2);
+  const { sent, read } = slowWatch(context, "a", 2);
   await read();
   await tellAll(6, ["a"], Buffer.alloc(2 * 1024 * 1024));
   await read();
   await tellAll(7, ["a"]);
-  expect([sent.length, asked.length]).toEqual([1, 1]);
+  const starts = () => asked.filter((each) => each.endsWith("from 6")).length;
+  expect([sent.length, starts()]).toEqual([1, 1]);
   await read();
-  expect(asked).toHaveLength(2);
+  expect(starts()).toBe(2);
   feed.close();
 });
 
 test("a watch that has overtaken the feed reports no progress until the feed has reached it", async () => {
-  const { feed, backing, tell } = newStore();
+  const { feed, context, tell } = newStore();
   await feed.reach(5);
   const request = { key: Buffer.from("a"), range_end: Buffer.alloc(0), start_revision: 3, filters: [] };
   const ends = { ...newTurns(), ...fastClient, failed() {} };
-  const watcher = new Watcher(1, request as unknown as Request, 3, { backing, feed }, ends);
+  const watcher = new Watcher(1, request as unknown as Request, 3, context, ends);
+  const { history } = context.store;
+  const late = Promise.withResolvers<void>();
+  context.store.history = async (...given) => (given[1]?.isLong || (await late.promise), history(...given));
   watcher.start();
+  await tell(7, "a");
+  expect([watcher.isAhead, watcher.isCurrent]).toEqual([true, false]);
+  late.resolve();
   await settled();
-  await tell(7, "a");
-  await expect.poll(() => watcher.isAhead).toBe(true);
-  expect(watcher.isCurrent).toBe(false);
-  await tell(7, "a");
   expect(watcher.isCurrent).toBe(true);
   feed.close();
 });
 
-test.for([
-  ["knows of no change for its watches", { changes: [], through: 9 }, 9, 0],
-  ["has a change that the watches have not got", { changes: [{ revision: 7 }], through: 9 }, 5, 1],
-  ["is behind", { changes: [], through: 8 }, 5, 1],
-  ["gives no answer", undefined, 5, 1],
-] as const)("the feed skips only unchanged revisions: the node's replica %s", async ([, page, position, asked]) => {
-  const { feed, backing, requests } = newStore();
-  Object.assign(backing, { internals: { localChanges: () => page } });
-  await feed.reach(5);
-  feed.join(follower("a"));
-  void feed.reach(9);
-  expect([feed.position, requests()]).toEqual([position, asked]);
-  feed.close();
-});
-
 test("a long list of changes counts once for the limit, and not again with each later revision", async () => {
-  const { backing, feed, tell, tellAll } = newStore();
+  const { context, feed, tell, tellAll } = newStore();
   await feed.reach(5);
-  const { sent, read } = slowWatch({ backing, feed }, "a");
+  const { sent, read } = slowWatch(context, "a");
   await tellAll(6, new Array<string>(20_000).fill("a"));
   for (let revision = 7; revision < 70; revision++) await tell(revision, "a");
   await read();
@@ -432,11 +404,11 @@ test("a long list of changes counts once for the limit, and not again with each 
 });
 
 test("a client that does not read keeps no answers to others in memory, and streams still share what they send", async () => {
-  const { backing, feed, tellAll } = newStore();
+  const { context, feed, tellAll } = newStore();
   await feed.reach(5);
-  const { read, sent } = slowWatch({ backing, feed }, "a");
+  const { read, sent } = slowWatch(context, "a");
   const told: Events[] = [];
-  const answerOf = (events: Events) => events.answer({ hasPuts: true, hasDeletes: true, previousFrom: 0 }, backing);
+  const answerOf = (events: Events) => events.answer({ hasPuts: true, hasDeletes: true, previousFrom: 0 }, context);
   const memoryOf = (events: Events) => new WeakRef(answerOf(events).buffer);
   const sentAtOnce: WeakRef<object>[] = [];
   feed.join({ ...follower("a"), take: (events) => (told.push(events), sentAtOnce.push(memoryOf(events))) });
@@ -448,32 +420,6 @@ test("a client that does not read keeps no answers to others in memory, and stre
   expect(told.map(answerOf)[0]?.buffer === unsent[0]?.buffer).toBe(true);
   await read();
   expect(sent).toEqual([6]);
-  feed.close();
-});
-
-test("changes that are pushed for a smaller range are ignored after a watch of other keys has joined", async () => {
-  const { backing, feed } = newStore();
-  const subscribe = vi.spyOn(backing.store, "changes");
-  const first = follower("a");
-  feed.join(first);
-  const push = Reflect.get(subscribe.mock.calls[0]?.[0] ?? {}, Symbol.for("synod.changes.pushed"));
-  const changes = [{ kind: "put", record: { key: first.key } }];
-  push({ revision: 6, changes });
-  feed.join(follower("x"));
-  push({ revision: 8, changes });
-  // Otherwise the new watch would miss a change in revision 7.
-  expect([first.taken, feed.position]).toEqual([[6], 6]);
-  feed.close();
-});
-
-test("a report that arrives just before a watch of other keys joins is requested again", async () => {
-  const { feed, asked, tell } = newStore();
-  await feed.reach(5);
-  feed.join(follower("a"));
-  const telling = tell(9, "a");
-  feed.join(follower("x"));
-  await telling;
-  expect(asked.at(-1)).toBe(`"a" to "x\\u0000" from 6`);
   feed.close();
 });
 
@@ -500,16 +446,13 @@ test("a late report does not move the feed back", async () => {
 });
 
 test("a feed that skips compacted changes tells its watches what they have missed", async () => {
-  const { backing, feed } = newStore();
-  Object.assign(backing.store, { range: async () => ({ revision: 9 }) });
-  vi.spyOn(backing.store, "changes").mockImplementationOnce(() => {
-    throw new StoreError("compacted", 8);
-  });
+  const { context, feed } = newStore();
+  vi.spyOn(context.store, "history").mockRejectedValueOnce(new StoreError("compacted", 8));
   await feed.reach(5);
   const missed = vi.fn<(from: number) => void>();
   feed.join({ ...follower("a"), missed });
-  await feed.reach(9);
-  expect(missed.mock.calls).toEqual([[6]]);
+  await settled();
+  expect([missed.mock.calls, feed.position]).toEqual([[[6]], 7]);
   feed.close();
 });
 
@@ -521,13 +464,12 @@ async function fastWatch(from: number) {
   const sent: unknown[] = [];
   const send = (_: unknown, revision: number): undefined => void sent.push(revision);
   const ends = { ...fastClient, ...newTurns(), send, sendPast: send, failed: (why: unknown) => sent.push(why) };
-  const watcher = new Watcher(1, request as unknown as Request, from, store, ends);
+  const watcher = new Watcher(1, request as unknown as Request, from, store.context, ends);
   onTestFinished(() => (watcher.close(), store.feed.close()));
   watcher.start();
   await settled();
   const tell = async (revision: number, ...keys: readonly string[]): Promise<void> => {
     await store.tell(revision, ...keys);
-    await steps.wait();
     await settled();
   };
   return { ...store, watcher, sent, tell };
@@ -543,7 +485,6 @@ test("a watch from a future revision gets neither events nor progress before it,
 
 test("a watch from a future revision keeps its start when the feed loses its place", async () => {
   const { watcher, sent, tell } = await fastWatch(8);
-  // The first report ends the request of the feed, and the second one answers that of the watch.
   watcher.missed(6);
   await tell(5);
   await tell(6);
@@ -559,13 +500,6 @@ test("a watch that has missed changes sends no later one and reports no progress
   expect([sent, watcher.isCurrent]).toEqual([[], false]);
 });
 
-test("a watch that catches up asks for progress again if the feed has moved on meanwhile", async () => {
-  const { feed, requests, tell } = await fastWatch(3);
-  await feed.reach(9);
-  await tell(5);
-  expect(requests()).toBe(2);
-});
-
 test("a watch that is closed while its earlier changes arrive does not send them", async () => {
   const { watcher, sent, tell } = await fastWatch(3);
   const telling = tell(5, "a");
@@ -575,7 +509,8 @@ test("a watch that is closed while its earlier changes arrive does not send them
 });
 
 test("other work runs while many revisions go to many watches", async () => {
-  const { feed, tell } = newStore();
+  const { feed, tell, admits } = newStore();
+  admits.mockRestore();
   const followers = Array.from({ length: 1000 }, () => follower("a"));
   for (const each of followers) feed.join(each);
   const taken = followers.at(-1)?.taken ?? [];

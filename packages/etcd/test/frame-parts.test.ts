@@ -1,15 +1,13 @@
 /** Messages of a stream that are sent in parts, because other streams send the same bytes. */
-import { once } from "node:events";
 import { expect, test } from "vitest";
 import type { Http2Stream } from "../src/http2/stream.ts";
 import { WatchRequest } from "../src/messages/watch.ts";
 import { encode } from "../src/protobuf/encode.ts";
 import { CallCounts } from "../src/server/call-counts.ts";
 import { serveGrpc } from "../src/server/grpc.ts";
-import type { Call, Frame, StreamMethod } from "../src/server/method.ts";
-import type { Backing } from "../src/services/backing.ts";
+import type { Frame, StreamMethod } from "../src/server/method.ts";
 import { watchMethods } from "../src/services/watch.ts";
-import { Feed } from "../src/watch/feed.ts";
+import { callWith, newContext } from "./beside-replica.ts";
 
 test("a message in parts is counted whole, and its sender must wait if its last part does not fit", () => {
   const room = new Promise<void>(() => undefined);
@@ -41,25 +39,10 @@ test.each([false, true])("watches send one copy of a long event; with fragments:
   const record = {
     key: Buffer.from("a"),
     value: Buffer.alloc(5000),
-    createRevision: 6,
-    modRevision: 6,
-    version: 1,
-    lease: 0n,
   };
-  const backing = {
-    revision: async () => 5,
-    access: { of: async () => ({ requireRead: () => undefined }) },
-    header: () => ({}),
-    store: {
-      async *changes() {
-        await created.promise;
-        yield { revision: 6, changes: [{ kind: "put", record }] };
-        await once(signal, "abort");
-      },
-    },
-  } as unknown as Backing;
-  const feed = new Feed(backing);
-  const [method] = watchMethods(backing, feed) as [StreamMethod];
+  const { context, store } = newContext();
+  void created.promise.then(() => store.transact({ success: [{ kind: "put", ...record }] }));
+  const [method] = watchMethods(context) as [StreamMethod];
   const request = encode(WatchRequest, { create_request: { key: record.key, fragment } });
   const frames: Frame[] = [];
   const freed: Buffer[] = [];
@@ -69,14 +52,13 @@ test.each([false, true])("watches send one copy of a long event; with fragments:
       if (owned !== undefined) freed.push(owned);
       return void (frames.push(frame) === 2 && created.resolve());
     },
-    { signal, peer: {} } as unknown as Call,
+    callWith(signal),
   );
   await expect.poll(() => frames).toHaveLength(4);
   const [one, other] = frames.slice(2).map((frame) => frame[1]);
   expect(one).toBeInstanceOf(Uint8Array);
   expect(one).toBe(other);
   expect(freed).toHaveLength(0);
-  feed.close();
   closing.abort();
   await serving;
 });

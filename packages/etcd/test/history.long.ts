@@ -1,11 +1,12 @@
 /** The history and the quota of the store, as clients of etcd see them. */
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { PutRequest, PutResponse, RangeRequest, RangeStreamResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
 import { History } from "../src/services/history.ts";
 import { messagesOf, RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
+import { Store, storeOf } from "../src/store.ts";
 
 const large = Buffer.alloc(1_000_000);
 
@@ -89,14 +90,16 @@ test("a full store raises etcd's alarm until keys are deleted", async () => {
 test("the answers for leases and compactions have the revision of their own command", async () => {
   await using server = await start();
   for (const name of ["grantLease", "renewLease", "revokeLease", "compact"] as const) {
-    const store = name === "renewLease" ? server.renewals : server.store;
+    const { store } = server;
     /** Lets another write follow a command before its answer is sent. */
     const followed = async <Answer>(command: Promise<Answer>): Promise<Answer> => {
-      const [answer] = await Promise.all([command, store.put("other", "")]);
+      const answer = await command;
+      await store.put("other", "");
       return answer;
     };
-    const call = store[name].bind(store) as (...given: unknown[]) => Promise<never>;
-    vi.spyOn(store, name).mockImplementation((...given: unknown[]) => followed(call(...given)));
+    const call = Store.prototype[name].bind(storeOf(store)) as (...given: unknown[]) => Promise<never>;
+    const spy = vi.spyOn(Store.prototype, name).mockImplementation((...given: unknown[]) => followed(call(...given)));
+    onTestFinished(() => spy.mockRestore());
   }
   expect(await server.post("lease/grant", { ID: 7, TTL: 60 })).toMatchObject({ header: { revision: "1" } });
   expect(await server.post("lease/keepalive", { ID: 7 })).toMatchObject({ result: { header: { revision: "2" } } });

@@ -5,7 +5,7 @@ import { Http2Stream } from "../src/http2/stream.ts";
 import { PutRequest } from "../src/messages/kv.ts";
 import { serveGrpc } from "../src/server/grpc.ts";
 import { finiteStream, stream, unary } from "../src/server/method.ts";
-import { largeWrites } from "../src/transfers.ts";
+import { scheduler } from "../src/scheduler.ts";
 import { fedConnection, post, preface } from "./fed-connection.ts";
 import { frame, settingsFrame } from "./frames.ts";
 
@@ -28,7 +28,7 @@ function withStreams(count: number, windowBytes = 2 ** 30) {
 
 // These tests count turns of the event loop, which must not depend on the machine's speed.
 beforeEach(() => {
-  const admits = vi.spyOn(largeWrites, "admitsAtOnce").mockReturnValue(true);
+  const admits = vi.spyOn(scheduler, "admits").mockReturnValue(true);
   return () => admits.mockRestore();
 });
 

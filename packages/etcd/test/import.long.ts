@@ -16,8 +16,8 @@ import { KeyValue } from "../src/messages/kv.ts";
 import { encode } from "../src/protobuf/encode.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
 import { withChecksum } from "../src/snapshot/checksum.ts";
-import { pagesOf, readable } from "../src/snapshot/read-store.ts";
 import { numberBytes, StoredLease, writeRevision } from "../src/snapshot/schema.ts";
+import { storeOf } from "../src/store.ts";
 
 let folder = "";
 beforeAll(() => void (folder = mkdtempSync(join(tmpdir(), "synod-import-test-"))));
@@ -84,8 +84,12 @@ const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 /** The revision of the store, and each key as "KEY=VALUE CREATED MODIFIED VERSION". */
 async function stateOf(store: EtcdStore, at?: number): Promise<readonly (number | string)[]> {
   const state: (number | string)[] = [];
-  for await (const { revision, records } of pagesOf(readable(store), undefined, at)) {
-    if (state.length === 0) state.push(revision);
+  for await (const { revision, records } of internalsOf(store).pages({
+    key: Uint8Array.of(0),
+    end: Uint8Array.of(0),
+    revision: at,
+  })) {
+    if (state.length === 0) state.push(at ?? revision);
     for (const { key, value, createRevision, modRevision, version } of records) {
       state.push(`${text(key)}=${text(value.subarray(0, 10))} ${createRevision} ${modRevision} ${version}`);
     }
@@ -272,9 +276,8 @@ describe("a store with data", () => {
 
   test("keeps its users and roles, and names those that differ from etcd's", async () => {
     const store = await newStore();
-    const access = new Access(store);
+    const access = new Access(storeOf(store));
     onTestFinished(() => access.close());
-    await access.ready();
     await access.change((accounts) => addUser(accounts, "bob", undefined));
     expect(await imported(store, await snapshotOf(history))).toMatch(
       /keeps its own version of 1 accounts.*: user "bob"/,

@@ -14,8 +14,9 @@ import { serveHttp1 } from "../src/server/http.ts";
 import { answerInOrder } from "../src/server/in-order.ts";
 import { Listener } from "../src/server/listener.ts";
 import { stream } from "../src/server/method.ts";
-import { largeWrites } from "../src/transfers.ts";
+import { scheduler } from "../src/scheduler.ts";
 import { base64 } from "./json-calls.ts";
+import { slowSteps } from "./slow-steps.ts";
 import { startSynod } from "./synod-server.ts";
 
 const keys = Array.from({ length: 5000 }, (_, at) => `key number ${at}`);
@@ -51,7 +52,7 @@ test("watches share the text of their events", () => {
 });
 
 test("a long answer lets other work run, and later answers and errors wait for it", async () => {
-  const busy = vi.spyOn(largeWrites, "admitsAtOnce").mockReturnValue(false);
+  const busy = vi.spyOn(scheduler, "wait").mockImplementation(() => new Promise((resume) => void setImmediate(resume)));
   onTestFinished(() => busy.mockRestore());
   let hasTurned = false;
   setImmediate(() => (hasTurned = true));
@@ -73,6 +74,7 @@ test("a long answer lets other work run, and later answers and errors wait for i
 });
 
 test("other work runs between the many requests of one body", async () => {
+  slowSteps();
   let [taken, takenAtTurn] = [0, Infinity];
   setImmediate(() => (takenAtTurn = taken));
   await serve((requests) => requests(() => void taken++), "{}".repeat(5000));

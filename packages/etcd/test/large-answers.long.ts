@@ -1,8 +1,5 @@
 /** Large answers are encoded in parts, whose memory is freed when they are sent. */
-import type { QueryOptions } from "@synod/client";
-import { pageTakerOf } from "@synod/client/internal";
-import { performance } from "node:perf_hooks";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { RangeRequest, RangeResponse, RangeStreamResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
 import { AnswerParts, free } from "../src/protobuf/answer-parts.ts";
 import { decode } from "../src/protobuf/decode.ts";
@@ -10,14 +7,15 @@ import { encode, encodeFrame, encodeFrameIfShort } from "../src/protobuf/encode.
 import { jsonPieces, toJson } from "../src/protobuf/json.ts";
 import { split } from "../src/protobuf/split.ts";
 import { Gateway } from "../src/server/gateway.ts";
-import { unary, type Call, type StreamMethod, type UnaryMethod } from "../src/server/method.ts";
-import type { Backing } from "../src/services/backing.ts";
+import { unary, type StreamMethod, type UnaryMethod } from "../src/server/method.ts";
 import { kvMethods } from "../src/services/kv.ts";
-import { readList } from "../src/services/lists.ts";
-import type { EtcdStore } from "../src/store.ts";
-import { StepQueue } from "../src/step-queue.ts";
 import { RawClient } from "./raw-client.ts";
+import { slowSteps } from "./slow-steps.ts";
 import { startSynod } from "./synod-server.ts";
+import { scheduler } from "../src/scheduler.ts";
+import type { Context } from "../src/services/context.ts";
+import { callWith, newContext } from "./beside-replica.ts";
+import { StoreError } from "@synod/client";
 
 const kvs = (count: number, sizeBytes: number) =>
   Array.from({ length: count }, (_, index) => ({
@@ -26,6 +24,7 @@ const kvs = (count: number, sizeBytes: number) =>
   }));
 
 test("an answer in parts has the same bytes, and other work runs in between", async () => {
+  slowSteps();
   const ranges = [kvs(2, 0), kvs(3000, 3000), kvs(7, 1_500_000)].map((list) => ({ kvs: list, more: true, count: 9 }));
   const responses = ranges.map((range) => ({ response_range: range }));
   const answer = { header: { revision: 5 }, succeeded: true, responses: [{ response_txn: { responses } }, {}] };
@@ -77,45 +76,18 @@ test("a sent part is freed, unless it is short or shares its memory", () => {
 });
 
 test("a list whose call was cancelled reads no further page", async () => {
-  await using server = await startSynod();
-  for (const key of ["a", "b", "c"]) await server.store.put(key, Buffer.alloc(600_000));
-  const backing = { withStore: (_: Call, use: (store: unknown) => unknown) => use(server.store), header: () => ({}) };
-  const [range] = kvMethods(backing as unknown as Backing) as [UnaryMethod];
+  const { context, put, state } = newContext();
+  for (const key of ["a", "b", "c"]) await put([key], 600_000);
+  const [range] = kvMethods(context) as [UnaryMethod];
   const request = encode(RangeRequest, { key: Buffer.from("a"), range_end: Buffer.from("z") });
   const list = (signal: AbortSignal) =>
-    new Promise((answered, failed) => range.callBinary(request, { signal } as unknown as Call, { answered, failed }));
+    new Promise((answered, failed) => range.callBinary(request, callWith(signal), { answered, failed }));
   await expect(list(AbortSignal.abort())).rejects.toMatchObject({ code: 1 });
-  const asJson = range.callJson({ key: btoa("a"), range_end: btoa("z") }, {
-    signal: AbortSignal.abort(),
-  } as unknown as Call);
+  const asJson = range.callJson({ key: btoa("a"), range_end: btoa("z") }, callWith(AbortSignal.abort()));
   await expect(asJson).rejects.toMatchObject({ code: 1 });
   const later = new AbortController();
-  const wait = vi.spyOn(StepQueue.prototype, "wait").mockImplementation(async () => later.abort());
-  onTestFinished(() => wait.mockRestore());
+  state.onOwnRead = () => void (state.lastOwnBytes > 600_000 && later.abort());
   await expect(list(later.signal)).rejects.toMatchObject({ code: 1 });
-});
-
-test("lists that wait for their next page continue in order, and other work gets a turn after a slow page", async () => {
-  let nowMs = 0;
-  const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
-  onTestFinished(() => clock.mockRestore());
-  const pages = new StepQueue();
-  let [turns, isDone] = [0, false];
-  const count = (): void => void (isDone || (turns++, setImmediate(count)));
-  count();
-  const read = async (ms: number): Promise<number> => {
-    await pages.wait();
-    await Promise.resolve();
-    nowMs += ms;
-    return turns;
-  };
-  const waiting = [30, 1, 1, 30, 30].map(read);
-  expect(pages.admitsAtOnce()).toBe(false);
-  expect(await Promise.all(waiting)).toEqual([2, 3, 3, 3, 4]);
-  isDone = true;
-  expect(pages.admitsAtOnce()).toBe(false);
-  await new Promise((resolve) => setImmediate(resolve));
-  expect(pages.admitsAtOnce()).toBe(true);
 });
 
 test("many short records are encoded in parts, and are the same in JSON", async () => {
@@ -190,15 +162,14 @@ test("encoded records are split between records, and only a single one exceeds t
 });
 
 /** Calls `RangeStream` for all keys from "a" to "z", and returns the keys of each message, and whether it has at most 1 MiB. */
-async function streamed(store: Pick<EtcdStore, "range">, room?: () => Promise<void>) {
-  const backing = { storeFor: () => store, header: () => ({}) };
-  const [, rangeStream] = kvMethods(backing as unknown as Backing) as [UnaryMethod, StreamMethod];
+async function streamed(context: Context, room?: () => Promise<void>) {
+  const [, rangeStream] = kvMethods(context) as [UnaryMethod, StreamMethod];
   const request = encode(RangeRequest, { key: Buffer.from("a"), range_end: Buffer.from("z") });
   const messages: Buffer[] = [];
   await rangeStream.callBinary(
     async (take) => take(request),
     (frame) => (messages.push((frame as Buffer).subarray(5)), room?.()),
-    { signal: new AbortController().signal } as unknown as Call,
+    callWith(),
   );
   return messages.map((message) => ({
     isWithinLimit: message.length <= 1024 * 1024,
@@ -206,38 +177,36 @@ async function streamed(store: Pick<EtcdStore, "range">, room?: () => Promise<vo
   }));
 }
 
-test("the messages of RangeStream keep their limit, also from a store that answers all at once", async () => {
-  await using server = await startSynod();
+test("the messages of RangeStream keep their limit", async () => {
+  const { context, put } = newContext();
   const sizes = { a: 500_000, b: 500_000, c: 500_000, d: 1_400_000, e: 1 };
-  for (const [key, sizeBytes] of Object.entries(sizes)) await server.store.put(key, Buffer.alloc(sizeBytes));
-  for (const store of [server.store, { range: (query) => server.store.range(query) } as Pick<EtcdStore, "range">]) {
-    expect(await streamed(store)).toEqual([
-      { isWithinLimit: true, keys: ["a", "b"] },
-      { isWithinLimit: true, keys: ["c"] },
-      { isWithinLimit: false, keys: ["d"] },
-      { isWithinLimit: true, keys: ["e"] },
-    ]);
-  }
+  for (const [key, sizeBytes] of Object.entries(sizes)) await put([key], sizeBytes);
+  expect(await streamed(context)).toEqual([
+    { isWithinLimit: true, keys: ["a", "b"] },
+    { isWithinLimit: true, keys: ["c"] },
+    { isWithinLimit: false, keys: ["d"] },
+    { isWithinLimit: true, keys: ["e"] },
+  ]);
 });
 
 test("RangeStream sends no message while the one before waits for a slow client", async () => {
-  await using server = await startSynod();
-  for (const key of ["a", "b", "c"]) await server.store.put(key, Buffer.alloc(1_100_000));
+  const { context, put } = newContext();
+  for (const key of ["a", "b", "c"]) await put([key], 1_100_000);
   const events: string[] = [];
-  await streamed(server.store, async () => {
+  await streamed(context, async () => {
     events.push("sent");
-    // These reads take longer than the read of the next page.
-    for (let count = 0; count < 5; count++) await server.store.get("missing");
+    // These turns take longer than the read of the next page.
+    for (let count = 0; count < 5; count++) await new Promise((resolve) => setImmediate(resolve));
     events.push("room");
   });
   expect(events).toEqual(["sent", "room", "sent", "room", "sent", "room"]);
 });
 
-test("RangeStream fails if the store starts the list again after records were sent", async () => {
-  await using server = await startSynod();
-  for (const key of ["a", "b"]) await server.store.put(key, Buffer.alloc(1_100_000));
-  const twice: EtcdStore["range"] = (...given) => server.store.range(...given).then(() => server.store.range(...given));
-  await expect(streamed({ range: twice })).rejects.toThrow("required revision has been compacted");
+test("RangeStream fails if its revision is lost after records were sent", async () => {
+  const { context, put, replicated } = newContext();
+  for (const key of ["a", "b"]) await put([key], 1_100_000);
+  const lose = async () => void vi.spyOn(replicated, "read").mockRejectedValueOnce(new StoreError("compacted", 9));
+  await expect(streamed(context, lose)).rejects.toThrow("required revision has been compacted");
 });
 
 test("a list in JSON has the same text as the answer of a transaction's range, and an empty one has no kvs", async () => {
@@ -258,31 +227,14 @@ test("a list in JSON has the same text as the answer of a transaction's range, a
   expect(Object.keys(JSON.parse(await post("range", { ...range, key: btoa("kz") })) as object)).toEqual(["header"]);
 });
 
-test("a list that has read a page is in the queue at once, so that lists which begin with it wait", async () => {
-  const mustPause: unknown[] = [];
-  const range = async (_: unknown, options: QueryOptions) => {
-    const taker = pageTakerOf(options);
-    mustPause.push(taker?.mustPause?.());
-    await taker?.pause();
-  };
-  const receiver = { begin() {}, take() {}, flush: async () => undefined };
-  const call = { signal: new AbortController().signal } as unknown as Call;
-  await Promise.all([1, 2].map(() => readList({ range } as never, { key: Buffer.from("a") }, call, receiver)));
-  expect(mustPause).toEqual([false, true]);
-});
-
-test("a serializable read that is cancelled while it waits for its turn is not run", async () => {
-  const admits = vi.spyOn(StepQueue.prototype, "admitsAtOnce").mockReturnValue(false);
-  onTestFinished(() => admits.mockRestore());
-  const store = { range: vi.fn() };
-  const backing = {
-    serializableReads: { read: (_: Call, __: number, ask: (staleMs: number) => unknown) => ask(Infinity) },
-    withStore: (_: Call, use: (store: object) => unknown) => use(store),
-  };
-  const range = kvMethods(backing as unknown as Backing)[0] as UnaryMethod;
+test("a serializable list that is cancelled while it waits for its turn is not run", async () => {
+  const { context, state } = newContext();
+  await context.access.known();
   const ending = new AbortController();
-  const answer = range.callJson({ key: btoa("a"), serializable: true }, { signal: ending.signal } as unknown as Call);
-  ending.abort();
+  using _admits = vi.spyOn(scheduler, "admits").mockReturnValue(false);
+  using _wait = vi.spyOn(scheduler, "wait").mockImplementation(async () => ending.abort());
+  state.onOwnRead = () => expect.unreachable();
+  const range = kvMethods(context)[0] as UnaryMethod;
+  const answer = range.callJson({ key: btoa("a"), range_end: btoa("b"), serializable: true }, callWith(ending.signal));
   await expect(answer).rejects.toMatchObject({ code: 1 });
-  expect(store.range).not.toHaveBeenCalled();
 });

@@ -6,6 +6,7 @@ import { connect } from "node:net";
 import { buffer } from "node:stream/consumers";
 import timers from "node:timers";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { scheduler } from "../src/scheduler.ts";
 import { flags, frameTypes, numbers, settings, settingsOf } from "../src/http2/frames.ts";
 import type { Http2Stream } from "../src/http2/stream.ts";
 import { Gateway } from "../src/server/gateway.ts";
@@ -173,6 +174,7 @@ test.each([
   ["frozen clients", false, 1000],
   ["calls without an answer", true, 11_000],
 ])("%s delay other clients for a limited time", async (_name, areComplete, waitMs) => {
+  using _ = vi.spyOn(scheduler, "admits").mockReturnValue(true);
   const earlier = [clientWith(16), clientWith(16)];
   if (areComplete) for (const { ids, complete } of earlier) ids.forEach(complete);
   const later = [clientWith(16), clientWith(16), clientWith(16)];

@@ -1,9 +1,10 @@
 /** Tests a node that has not heard yet of the changes of accounts that another node has acknowledged. */
-import { internalsOf } from "@synod/client/internal";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { clusterSource, EtcdServer } from "../src/index.ts";
 import { enableLogins, post, root } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
+import { Store } from "../src/store.ts";
+import { deafStoreOf } from "./beside-replica.ts";
 
 let first: SynodServer;
 let late: EtcdServer;
@@ -13,17 +14,9 @@ const key = { key: "YQ==" };
 beforeAll(async () => {
   first = await startSynod();
   await enableLogins(first);
-  const internals = internalsOf(first.store);
-  if (internals === undefined) throw new Error("the client has no internals");
-  const accounts = internals.accounts.bind(internals);
-  // The long poll of the late node is never answered.
-  vi.spyOn(internals, "accounts").mockImplementation((options) =>
-    options?.after === undefined ? accounts(options) : new Promise(() => undefined),
-  );
-  const { store } = first;
   const status = async () => ({ leader: 1, roles: [], sentMessages: 0 });
   const cluster = clusterSource({ name: "test", node: 2, members: () => [], status });
-  late = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
+  late = await EtcdServer.startOn(deafStoreOf(first.store), { cluster, host: "127.0.0.1", port: 0 });
   expect((await post(late, "kv/range", key)).error).toBe("etcdserver: user name is empty");
 });
 afterAll(async () => {
@@ -71,11 +64,10 @@ test("a snapshot has a role that another node has just added", async () => {
 
 /** Until the test ends, this work is done whenever a snapshot begins to read the keys. */
 function beforeKeys(work: () => Promise<unknown>): void {
-  const internals = internalsOf(first.store) ?? expect.unreachable();
-  const pages = internals.convertedPages.bind(internals);
-  const spy = vi.spyOn(internals, "convertedPages").mockImplementation(async function* (...given) {
+  const { pages } = Store.prototype;
+  const spy = vi.spyOn(Store.prototype, "pages").mockImplementation(async function* (this: Store, ...given) {
     await work();
-    yield* pages(...given);
+    yield* pages.apply(this, given);
   });
   onTestFinished(() => spy.mockRestore());
 }

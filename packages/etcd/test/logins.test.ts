@@ -4,6 +4,8 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { Passwords } from "../src/auth/passwords.ts";
 import { base64, enableLogins, login, post, readError } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
+import { Store, storeOf } from "../src/store.ts";
+import { internalsOf } from "@synod/client/internal";
 
 const invalidToken = "etcdserver: invalid auth token";
 const denied = "etcdserver: permission denied";
@@ -50,10 +52,10 @@ test("a user that is deleted while it waits to observe a leader is not told of o
   const name = base64("hidden");
   const user = await newUser("observer");
   await asRoot("auth/user/grant", { user: user.name, role: "root" });
-  const watches = vi.spyOn(server.store, "changes");
+  const watches = vi.spyOn(Store.prototype, "history");
   onTestFinished(() => watches.mockRestore());
   const observing = post(server, "election/observe", { name }, await login(server, user));
-  await expect.poll(() => watches.mock.calls.length, { interval: 5 }).toBe(1);
+  await expect.poll(() => watches.mock.calls.length, { interval: 5 }).toBeGreaterThan(0);
   await asRoot("auth/user/delete", { name: user.name });
   await asRoot("kv/put", { key: base64("hidden/1") });
   expect(JSON.stringify(await observing)).toContain(invalidToken);
@@ -63,7 +65,7 @@ test("a renewal does not use the client of the writes, and needs the permission 
   await asRoot("lease/grant", { ID: 501, TTL: 60 });
   await asRoot("kv/put", { key: base64("leased"), lease: 501 });
   onTestFinished(async () => void (await asRoot("lease/revoke", { ID: 501 })));
-  const renewLease = vi.spyOn(server.store, "renewLease");
+  const renewLease = vi.spyOn(internalsOf(server.store).connection.session, "submitCommand");
   onTestFinished(() => renewLease.mockRestore());
   expect(await asRoot("lease/keepalive", { ID: 501 })).toMatchObject({ result: { TTL: "60" } });
   expect(JSON.stringify(await post(server, "lease/keepalive", { ID: 501 }, guest))).toContain(denied);
@@ -74,9 +76,9 @@ test("a list of leases for a user reads their keys together, and needs the permi
   const ids = [601n, 602n, 603n];
   for (const id of ids) await server.store.grantLease({ id, ttlSeconds: 60 });
   onTestFinished(async () => void (await Promise.all(ids.map((id) => server.store.revokeLease(id)))));
-  const lease = server.store.lease.bind(server.store);
+  const lease = Store.prototype.lease.bind(storeOf(server.store));
   let [running, maxRunning] = [0, 0];
-  const reads = vi.spyOn(server.store, "lease").mockImplementation((...asked) => {
+  const reads = vi.spyOn(Store.prototype, "lease").mockImplementation((...asked) => {
     maxRunning = Math.max(maxRunning, ++running);
     return lease(...asked).finally(() => running--);
   });

@@ -1,27 +1,14 @@
-import { expect, onTestFinished, test, vi } from "vitest";
-import { CloseSignal } from "../src/close-signal.ts";
-import { Access } from "../src/auth/access.ts";
-import type { Call } from "../src/server/method.ts";
-import { Backing } from "../src/services/backing.ts";
+import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import type { Context } from "../src/services/context.ts";
 import { maintenanceMethods } from "../src/services/maintenance.ts";
-import type { EtcdStore } from "../src/store.ts";
+import { callWith, newContext } from "./beside-replica.ts";
 
-const store = {
-  range: async () => ({ revision: 7, records: [], more: false, count: 0 }),
-  async *changes() {},
-  leases: async () => [],
-} as unknown as EtcdStore;
-const view = async () => ({ leader: 1n, term: 1, index: 1, appliedIndex: 1, storedBytes: 0 });
-const backing = new Backing(store, { clusterId: 7n, memberId: 1n, view }, new Access(store));
-const call: Call = {
-  header: () => undefined,
-  timeoutMs: undefined,
-  signal: new AbortController().signal,
-  peer: { certificate: undefined, commonName: undefined },
-};
+let context: Context;
+beforeEach(() => void ({ context } = newContext()));
+const call = callWith();
 
 async function ask(name: string, request: object, asking = call): Promise<unknown> {
-  const method = maintenanceMethods(backing).find(({ path }) => path === `/etcdserverpb.Maintenance/${name}`);
+  const method = maintenanceMethods(context).find(({ path }) => path === `/etcdserverpb.Maintenance/${name}`);
   if (method?.kind !== "unary") throw new Error(`there is no method ${name}`);
   return JSON.parse([...(await method.callJson(request, asking))].join(""));
 }
@@ -46,22 +33,17 @@ test("to cancel a downgrade succeeds as in etcd, although none is under way", as
 });
 
 test("a snapshot and a hash stop reading when their caller has gone", async () => {
-  const reads = vi.spyOn(store, "range");
-  onTestFinished(() => reads.mockRestore());
-  const signal = new CloseSignal();
-  await ask("Hash", {}, { ...call, signal });
-  const snapshot = maintenanceMethods(backing).find(({ path }) => path.endsWith("/Snapshot"));
+  const gone = callWith(AbortSignal.abort());
+  await expect(ask("Hash", {}, gone)).rejects.toThrow("timed out");
+  const snapshot = maintenanceMethods(context).find(({ path }) => path.endsWith("/Snapshot"));
   if (snapshot?.kind !== "stream") throw new Error("there is no method Snapshot");
-  const readsOfKeys = () => reads.mock.calls.filter(([{ limit }]) => limit !== undefined);
-  await snapshot.callBinary(
-    async () => undefined,
-    () => undefined,
-    { ...call, signal },
-  );
-  const areAborted = () => readsOfKeys().map(([, options]) => options?.signal?.aborted);
-  expect(areAborted()).toEqual([false, false]);
-  signal.abort();
-  expect(areAborted()).toEqual([true, true]);
+  await expect(
+    snapshot.callBinary(
+      async () => undefined,
+      () => undefined,
+      gone,
+    ),
+  ).rejects.toThrow("timed out");
 });
 
 test("a list of alarms has only those of the requested type, or all if it names none", async () => {
@@ -69,7 +51,7 @@ test("a list of alarms has only those of the requested type, or all if it names 
     { memberId: 1n, alarm: "NOSPACE" },
     { memberId: 2n, alarm: "CORRUPT" },
   ] as const;
-  const views = vi.spyOn(backing.cluster, "view").mockResolvedValue({ ...(await view()), alarms });
+  const views = vi.spyOn(context.cluster, "view").mockResolvedValue({ ...(await context.view()), alarms });
   onTestFinished(() => views.mockRestore());
   expect(await ask("Alarm", { alarm: "CORRUPT" })).toMatchObject({ alarms: [{ memberID: "2" }] });
   expect(await ask("Alarm", {})).toMatchObject({ alarms: [{ memberID: "1" }, { memberID: "2" }] });

@@ -2,8 +2,9 @@
  * Tests how clients of etcd change members and the leader. The cluster only records the requests.
  */
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-import { clusterSource, EtcdServer, type EtcdStore, type SeenMember } from "../src/index.ts";
+import { clusterSource, EtcdServer, type SeenMember } from "../src/index.ts";
 import { etcdctl } from "./transcript.ts";
+import { newNode } from "./beside-replica.ts";
 
 const seen = (node: number): SeenMember => ({
   node,
@@ -13,18 +14,12 @@ const seen = (node: number): SeenMember => ({
 });
 const asked: string[] = [];
 const note = (what: string) => async (node: number) => void asked.push(`${what} ${node}`);
-const nothing = { revision: 1, records: [], more: false, count: 0 };
-const store = { range: async () => nothing, changes: () => ({ [Symbol.asyncIterator]: idle }) } as unknown as EtcdStore;
-async function* idle(): AsyncGenerator<never, void> {
-  yield await new Promise<never>(() => undefined);
-}
 
 let server: EtcdServer;
 let endpoint = "";
 let ids: readonly string[] = [];
 beforeAll(async () => {
-  server = await EtcdServer.start({
-    store,
+  server = await EtcdServer.startOn(newNode().ownStore, {
     cluster: clusterSource({
       name: "test",
       node: 1,

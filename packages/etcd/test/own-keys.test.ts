@@ -1,5 +1,4 @@
 /** Hashes, snapshots and lists come from the node's own replica. */
-import { forwarded, internalsOf } from "@synod/client/internal";
 import { ByteReader } from "@synod/wire";
 import { crc32 } from "node:zlib";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -9,8 +8,7 @@ import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
 import { encodedPagesOf } from "../src/snapshot/encoded-keys.ts";
 import { readLeaseEntries } from "../src/snapshot/lease-entries.ts";
-import { readable } from "../src/snapshot/read-store.ts";
-import { snapshotOf } from "../src/snapshot/take-snapshot.ts";
+import { takeSnapshot } from "../src/snapshot/take-snapshot.ts";
 import { startBesideReplica } from "./beside-replica.ts";
 import { messagesOf, type RawClient } from "./raw-client.ts";
 
@@ -52,29 +50,19 @@ test("a hash shows that the node has other data than the leader", async () => {
   expect(await hashOf(client)).toEqual([crc32(message("a", 2, "x")), 2]);
 });
 
-test("the own replica is asked for the read index, so that it is not behind when the first page is read", async () => {
-  const { client, store } = await startBesideReplica();
-  const pages = vi.spyOn(Object(internalsOf(store)), "convertedPages");
-  await hashOf(client);
-  const [mark] = Object.getOwnPropertySymbols(forwarded({}));
-  expect(Object.getOwnPropertySymbols(pages.mock.calls[0]?.[2])).toContain(mark);
-});
-
-test("a node that is behind answers with the hash of the leader", async () => {
+test("a node that is behind hashes its keys when it has caught up", async () => {
   const { client, put, state } = await startBesideReplica();
   state.isBehind = true;
   await put(["a"]);
   expect(await hashOf(client)).toEqual([crc32(message("a", 2)), 2]);
 });
 
-test("a snapshot has the same bytes as one that is made of decoded records", async () => {
+test("a node sends the same snapshot that a client takes", async () => {
   const { client, store } = await startFilled();
   const { id } = await store.grantLease({ id: 2n ** 40n, ttlSeconds: 1000 });
   await store.transact({ success: [{ kind: "put", key: "z", value: "", lease: id }] });
   await store.transact({ success: [{ kind: "delete", key: "a" }] });
-  // As if the lease had ended while the keys were read.
-  vi.spyOn(store, "leases").mockResolvedValue([]);
-  const expected = await snapshotOf({ store, internals: undefined }, async () => ({ accounts: noAccounts }));
+  const expected = await takeSnapshot(store, noAccounts);
   const stream = client.open("/etcdserverpb.Maintenance/Snapshot");
   stream.end(encodeFrame(Nothing, {}));
   const blobs: Uint8Array[] = [];
@@ -87,12 +75,12 @@ test("a snapshot has the same bytes as one that is made of decoded records", asy
 });
 
 test("reading stops after the page during which its caller has gone", async () => {
-  const { store } = await startFilled();
+  const { ownStore } = await startFilled();
   const leaving = new AbortController();
-  const pages = encodedPagesOf(readable(store), { signal: leaving.signal });
+  const pages = encodedPagesOf(ownStore, { signal: leaving.signal });
   await pages.next();
   leaving.abort();
-  await expect(pages.next()).rejects.toThrow("context canceled");
+  await expect(pages.next()).rejects.toThrow("cancelled");
 });
 
 test("the memory of a long list is freed after it was sent", async () => {
@@ -105,10 +93,10 @@ test("the memory of a long list is freed after it was sent", async () => {
 });
 
 test("a snapshot also has the leases without keys, and etcd's negative ids come last", async () => {
-  const { store } = await startBesideReplica();
+  const { store, ownStore } = await startBesideReplica();
   const negative = BigInt.asUintN(64, -1n);
   for (const id of [negative, 10n, 9n]) await store.grantLease({ id, ttlSeconds: 100 });
-  const entries = await readLeaseEntries(store, new Set([negative, 10n]));
+  const entries = await readLeaseEntries(ownStore, new Set([negative, 10n]));
   const stored = Array.from({ length: entries.count }, (_, index) => {
     const bytes = Buffer.alloc(entries.keyBytes(index) + entries.valueBytes(index));
     entries.write(index, bytes, 0);

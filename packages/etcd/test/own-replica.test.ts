@@ -1,18 +1,21 @@
-/** A node's own replica serves watches and serializable transactions, unless it lacks something that they need. */
+/** A node's own replica serves watches and serializable transactions. */
+import { ReplicaUnavailable } from "@synod/machines/internal";
+import { once } from "node:events";
 import { performance } from "node:perf_hooks";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { PutRequest, PutResponse, RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../src/messages/kv.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
-import { startBesideReplica } from "./beside-replica.ts";
-import { messagesOf, type RawClient } from "./raw-client.ts";
+import { newNode, serve, startBesideReplica } from "./beside-replica.ts";
+import { answerOf, messagesOf, type RawClient } from "./raw-client.ts";
+import { enableLogins, login, post } from "./json-calls.ts";
 
 const key = Buffer.from("a");
 const putThrough = (client: RawClient) => client.call("/etcdserverpb.KV/Put", [PutRequest, PutResponse], { key });
 const transact = (client: RawClient, request: object) =>
   client.call("/etcdserverpb.KV/Txn", [TxnRequest, TxnResponse], request as TxnRequest) as Promise<TxnResponse>;
 
-/** A new store has revision 1. The clock stands still, and a first watch has reached the majority. */
+/** A new store has revision 1. The clock stands still. */
 async function start() {
   const clock = vi.spyOn(performance, "now").mockReturnValue(1000);
   onTestFinished(() => clock.mockRestore());
@@ -34,8 +37,8 @@ async function start() {
     return { createdAt: (await next())?.header?.revision, next, through };
   }
   const first = await watch(0);
-  node.state.leaderReads = 0;
-  return { ...node, clock, first, watch };
+  node.state.readIndexes = 0;
+  return { ...node, first, watch };
 }
 
 describe("a watch from a revision", () => {
@@ -45,7 +48,7 @@ describe("a watch from a revision", () => {
     const { createdAt, through } = await watch(3);
     expect([createdAt, await through(5)]).toEqual([6, ["b3 c3 d5"]]);
     await put(["e"]);
-    expect([await through(7), state.leaderReads]).toEqual([["e7"], 0]);
+    expect([await through(7), state.readIndexes]).toEqual([["e7"], 0]);
   });
 
   test.for([
@@ -57,7 +60,7 @@ describe("a watch from a revision", () => {
     expect(await (await watch(2)).through(4)).toEqual(messages);
   });
 
-  test("is created after an earlier watch of its stream that must ask a majority", async () => {
+  test("is created after an earlier watch of its stream", async () => {
     const { client, put } = await start();
     await put(["z"]);
     const stream = client.open("/etcdserverpb.Watch/Watch");
@@ -128,7 +131,7 @@ describe("a watch from a revision", () => {
     ]);
   });
 
-  test("includes what its node has answered, and what the replica lacks", async () => {
+  test("includes what its node has answered", async () => {
     const { state, client, put, watch, first } = await start();
     await put(["b"]);
     state.isBehind = true;
@@ -137,30 +140,29 @@ describe("a watch from a revision", () => {
     expect([createdAt, await through(3), await first.through(3)]).toEqual([3, ["b2 a3"], ["b2", "a3"]]);
   });
 
-  test.for([
-    ["the replica lacks the revision before", 3, 0],
-    ["none has answered for 100 ms", 1, 100],
-    ["it begins now", 0, 0],
-  ] as const)("asks a majority if %s", async ([, from, passedMs]) => {
-    const { state, clock, put, watch } = await start();
-    state.isBehind = true;
-    await put(["z"]);
-    clock.mockReturnValue(1000 + passedMs);
-    expect((await watch(from)).createdAt).toBe(2);
+  test.for([0, 2])("%i is created without a majority, and continues when that is back", async (from) => {
+    const { state, put, watch, catchUp } = await start();
+    await put(["a"]);
+    Object.assign(state, { hasMajority: false, isBehind: true });
+    await put(["b"]);
+    const { createdAt, through } = await watch(from);
+    expect(createdAt).toBe(2);
+    if (from > 0) expect(await through(2)).toEqual(["a2"]);
+    catchUp();
+    expect(await through(3)).toEqual(["b3"]);
   });
 
-  test("asks a majority if the last answer of one took 100 ms", async () => {
-    const { state, clock, majority, put, watch } = await start();
-    const answering = Promise.withResolvers<void>();
-    majority.answered = answering.promise;
-    const slow = watch(0);
-    await expect.poll(() => state.leaderReads).toBeGreaterThan(0);
-    clock.mockReturnValue(1100);
-    answering.resolve();
-    await slow;
-    state.isBehind = true;
-    await put(["z"]);
-    expect((await watch(1)).createdAt).toBe(2);
+  test("ends as unavailable when the replica halts, and the node refuses other calls before they take effect", async () => {
+    const { own, put, client, store } = await start();
+    const stream = client.open("/etcdserverpb.Watch/Watch");
+    const ended = answerOf(stream);
+    stream.write(encodeFrame(WatchRequest, { create_request: { key } }));
+    await once(stream, "data");
+    vi.spyOn(own, "answerNow").mockThrow(new ReplicaUnavailable("it has halted"));
+    await put(["a"]);
+    expect(await ended).toMatchObject({ status: "14", text: expect.stringContaining("no working replica") });
+    await expect(putThrough(client)).rejects.toThrow(/^14: .*it has halted/);
+    expect(await store.range({ key })).toMatchObject({ revision: 2 });
   });
 });
 
@@ -206,11 +208,9 @@ test("the first serializable read sees what its node may have answered before it
 });
 
 test("a node that no client has called answers a serializable transaction after the majority is lost", async () => {
-  const { state, client, majority } = await startBesideReplica();
-  // The replicas of this test answer in microtasks.
-  await new Promise((resolve) => setImmediate(resolve));
-  expect(state.leaderReads).toBeGreaterThan(1);
-  majority.answered = new Promise(() => undefined);
+  const { state, client } = await startBesideReplica();
+  await expect.poll(() => state.readIndexes).toBe(1);
+  state.hasMajority = false;
   const answer = await transact(client, { success: [{ request_range: { key, serializable: true } }] });
   expect(answer.header?.revision).toBe(1);
 });
@@ -266,31 +266,77 @@ test.each([
   expect([1, 2]).toContain(maxInTurn);
 });
 
-describe("a serializable read of a write that the replica lacks", () => {
-  async function readAfter(writes: number) {
+test.each([
+  ["a key", {}],
+  ["a list", { range_end: Buffer.from("x") }],
+])("a serializable read of %s needs a read index only for a revision that its replica lacks", async (_, request) => {
+  const { state, client, put } = await startBesideReplica();
+  await putThrough(client);
+  Object.assign(state, { isBehind: true, readIndexes: 0 });
+  await put(["a"]);
+  expect([await range(client, request), state.readIndexes]).toMatchObject([{ kvs: [{ version: 1 }] }, 0]);
+  expect(await range(client, { ...request, revision: 3 })).toMatchObject({ kvs: [{ version: 2 }] });
+  await expect(range(client, { ...request, revision: 4 })).rejects.toThrow("future revision");
+});
+
+describe("a node that has missed a change of the accounts", () => {
+  async function startBehind() {
     const node = await startBesideReplica();
+    const { server: other } = await serve(node.elsewhere);
+    const token = await enableLogins(other);
+    const user = { name: "ada", password: "ada" };
+    await post(other, "auth/user/add", user, token);
+    await post(other, "auth/user/grant", { user: "ada", role: "root" }, token);
+    const own = await login(node.server, user);
+    await post(node.server, "lease/grant", { ID: 1, TTL: 60 }, own);
     node.state.isBehind = true;
-    for (let left = writes; left > 0; left--) await putThrough(node.client);
-    const answering = Promise.withResolvers<void>();
-    node.majority.answered = answering.promise;
-    onTestFinished(() => answering.resolve());
-    const { leaderReads } = node.state;
-    const read = node.client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], { key, serializable: true });
-    await expect.poll(() => node.state.leaderReads).toBeGreaterThan(leaderReads);
-    return { ...node, answering, read };
+    const change = (route: string, request: object) => post(other, route, request, token);
+    return { ...node, change, ask: (route: string, request: object) => post(node.server, route, request, own) };
   }
+  const named = { key: btoa("a") };
 
-  test("is answered as soon as the replica has it, and tells the node that a client has waited", async () => {
-    const { applyNext, read } = await readAfter(1);
-    expect(applyNext()).toEqual([true]);
-    expect(await read).toMatchObject({ kvs: [{ version: 1 }] });
-    expect(applyNext()).toEqual([]);
+  test.for([
+    ["kv/put", named],
+    ["kv/range", named],
+    ["kv/range", { ...named, range_end: btoa("b") }],
+    ["kv/txn", { success: [{ request_range: named }] }],
+    ["kv/compaction", { revision: 1 }],
+    ["lease/grant", { TTL: 60 }],
+    ["lease/revoke", { ID: 1 }],
+    ["lease/timetolive", { ID: 1 }],
+    ["lock/lock", { name: btoa("a"), lease: 1 }],
+    ["maintenance/hash", {}],
+    ["cluster/member/remove", { ID: 1 }],
+  ] as const)("refuses %s with a revoked login", async ([route, request]) => {
+    const { change, ask, store } = await startBehind();
+    await change("auth/user/delete", { name: "ada" });
+    expect((await ask(route, request)).error).toBe("etcdserver: invalid auth token");
+    expect([await store.range({ key }), await store.leases()]).toMatchObject([{ revision: 1 }, [1n]]);
   });
 
-  test("is not answered from a replica that has got only an earlier write", async () => {
-    const { applyNext, answering, read } = await readAfter(2);
-    applyNext();
-    answering.resolve();
-    expect(await read).toMatchObject({ kvs: [{ version: 2 }] });
+  test("runs a write once if the change does not concern it, and allows what was just granted", async () => {
+    const { change, ask } = await startBehind();
+    await change("auth/role/add", { name: "other" });
+    expect(await ask("kv/put", named)).toMatchObject({ header: { revision: "2" } });
+    await change("auth/user/revoke", { name: "ada", role: "root" });
+    expect((await ask("kv/put", named)).error).toBe("etcdserver: permission denied");
+    await change("auth/user/grant", { user: "ada", role: "root" });
+    expect(await ask("kv/put", named)).toMatchObject({ header: { revision: "3" } });
   });
+});
+
+test("a server accepts calls again after its cluster was restored to a time without accounts", async () => {
+  const { server, own } = await startBesideReplica();
+  const empty = [...own.machine.snapshot()].map((part) => part.slice());
+  await enableLogins(server);
+  own.machine.restore(empty);
+  expect((await post(server, "kv/range", { key: btoa("a") })).error).toBeUndefined();
+});
+
+test("the reads of one turn share a read index, and a later one gets its own", async () => {
+  const { ownStore, state, put } = newNode();
+  state.isBehind = true;
+  await Promise.all([ownStore.status(), ownStore.status()]);
+  await put(["a"]);
+  expect([(await ownStore.status()).revision, state.readIndexes]).toEqual([2, 2]);
 });

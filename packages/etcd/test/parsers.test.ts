@@ -38,7 +38,7 @@ import { stream, unary, type Call } from "../src/server/method.ts";
 import { Received } from "../src/server/received.ts";
 import { NoBoltFile } from "../src/snapshot/bolt-reader.ts";
 import { boltFile, entriesOf } from "../src/snapshot/bolt-writer.ts";
-import { encodeKeys } from "../src/snapshot/encoded-keys.ts";
+import { encodeKeys } from "./encoded-keys.ts";
 import { KeyEntries } from "../src/snapshot/key-entries.ts";
 import { EtcdSnapshot } from "../src/snapshot/read-snapshot.ts";
 import { buckets, StoredLease, StoredRole, StoredUser } from "../src/snapshot/schema.ts";

@@ -70,8 +70,7 @@ test("the service lets a renewal after a pause wait, and a new stream pass it", 
   onTestFinished(() => clock.mockRestore());
   const renewed: bigint[] = [];
   const store = { renewLease: async (id: bigint) => void renewed.push(id) };
-  const withStore = (_call: unknown, use: (given: typeof store) => unknown) => use(store);
-  const methods = leaseMethods({ knownRevision: 1, header: () => ({}), withStore } as never);
+  const methods = leaseMethods({ knownRevision: 1, header: () => ({}), storeFor: () => store } as never);
   const keepAlive = methods.find(({ path }) => path.endsWith("/LeaseKeepAlive")) as StreamMethod;
   const requestFor = (ID: bigint) => encode(LeaseKeepAliveRequest, { ID });
   const answered = Promise.withResolvers<void>();

@@ -12,6 +12,7 @@ import { encode, encodeFrame } from "../src/protobuf/encode.ts";
 import type { Draft } from "../src/protobuf/message.ts";
 import { allMessagesOf, messagesOf, RawClient } from "./raw-client.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
+import { Store, storeOf } from "../src/store.ts";
 
 let server: SynodServer;
 let client: RawClient;
@@ -107,13 +108,13 @@ test("the longest lease has 9,000,000,000 seconds", async () => {
 });
 
 test("a lease is not promised more time than it has left", async () => {
-  using lease = vi.spyOn(server.store, "lease");
+  using lease = vi.spyOn(Store.prototype, "lease");
   lease.mockResolvedValue({ id: 9n, ttlSeconds: 60, remainingSeconds: 1.9, keys: [] });
   expect(await post("lease/timetolive", { ID: 9 })).toMatchObject({ TTL: "1", grantedTTL: "60" });
 });
 
 test("a renewal that finds no majority does not say that the lease has ended", async () => {
-  using renewLease = vi.spyOn(server.renewals, "renewLease");
+  using renewLease = vi.spyOn(Store.prototype, "renewLease");
   renewLease.mockRejectedValue(Object.assign(new Error("no majority"), { _tag: "NoQuorum" }));
   expect(await post("lease/keepalive", { ID: 9 })).toMatchObject({ error: { code: 14 } });
 });
@@ -133,10 +134,10 @@ test("a lease may have a negative id", async () => {
 
 test("the renewals of a stream run together, and read nothing", async () => {
   const { id } = await server.store.grantLease({ ttlSeconds: 60 });
-  const renewLease = server.store.renewLease.bind(server.store);
+  const renewLease = Store.prototype.renewLease.bind(storeOf(server.store));
   const allRun = Promise.withResolvers<void>();
-  const reads = vi.spyOn(server.store, "range");
-  const renewals = vi.spyOn(server.store, "renewLease").mockImplementation(async (...given) => {
+  const reads = vi.spyOn(Store.prototype, "status");
+  const renewals = vi.spyOn(Store.prototype, "renewLease").mockImplementation(async (...given) => {
     if (renewals.mock.calls.length === 100) allRun.resolve();
     await allRun.promise;
     return renewLease(...given);
@@ -230,7 +231,7 @@ test("the answer for a missing lease has no lower revision than the renewal befo
 });
 
 test("a change that makes the accounts too large does not fail those that are written with it", async () => {
-  const access = new Access(server.store);
+  const access = new Access(storeOf(server.store));
   const names = ["a", "b", "x".repeat(2_000_000), "c", "d"];
   const outcomes = await Promise.allSettled(names.map((name) => access.change((now) => addRole(now, name))));
   const errors = outcomes.map((each) => (each.status === "rejected" ? each.reason.message : ""));
@@ -245,7 +246,7 @@ test.for(["kv/compaction", "auth/role/add"])(
   async (path) => {
     await post("kv/put", { key: btoa("a") });
     const { revision } = await server.store.range({ key });
-    using range = vi.spyOn(server.store, "range");
+    using range = vi.spyOn(Store.prototype, "status");
     range.mockRejectedValue(new Overloaded({ message: "too many reads wait", mayTakeEffect: false }));
     const request = path === "kv/compaction" ? { revision } : { name: "overloaded" };
     expect(await post(path, request)).toEqual({ header: expect.objectContaining({ revision: String(revision) }) });

@@ -4,9 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { noAccounts } from "../src/auth/accounts.ts";
-import { takeSnapshot } from "../src/index.ts";
+import { snapshotOf } from "../src/snapshot/take-snapshot.ts";
 import { BoltFile } from "../src/snapshot/bolt-reader.ts";
-import type { EtcdStore } from "../src/store.ts";
+import type { Store } from "../src/store.ts";
+import { encodeKeys } from "./encoded-keys.ts";
 import { descriptorOf } from "./open-file.ts";
 
 /** Each key is a page of its own, and two of them do not fit into one slab. */
@@ -15,22 +16,29 @@ const valueOf = (index: number): Buffer => Buffer.alloc(17 * 1024 * 1024, index)
 function storeOf(keys: number, failsAt = -1) {
   const allocated = vi.spyOn(Buffer, "allocUnsafeSlow");
   onTestFinished(() => allocated.mockRestore());
-  let index = 0;
-  const range = async () => {
-    if (++index === failsAt) throw new Error("no majority");
-    const record = { key: Uint8Array.of(index), value: valueOf(index), createRevision: 2, modRevision: 2, version: 1 };
-    return { revision: 2, records: [{ ...record, lease: 0n }], more: index < keys };
-  };
+  async function* pages() {
+    for (let index = 1; index <= keys; index++) {
+      if (index === failsAt) throw new Error("no majority");
+      const record = {
+        key: Uint8Array.of(index),
+        value: valueOf(index),
+        createRevision: 2,
+        modRevision: 2,
+        version: 1,
+      };
+      yield { revision: 2, records: encodeKeys([{ ...record, lease: 0n }]) };
+    }
+  }
   const slabs = () => allocated.mock.results.filter((_, call) => allocated.mock.calls[call]?.[0] === 32 * 1024 * 1024);
   return {
-    store: { range, leases: async () => [] } as unknown as EtcdStore,
+    store: { pages, leases: async () => [] } as unknown as Store,
     freed: () => slabs().map(({ value }) => value.length === 0),
   };
 }
 
 test("the copy is complete, and is freed after the last part", async () => {
   const { store, freed } = storeOf(3);
-  const { parts } = await takeSnapshot(store, noAccounts);
+  const { parts } = await snapshotOf(store, async () => ({ accounts: noAccounts }));
   expect(freed()).toEqual([false, false]);
   const folder = mkdtempSync(join(tmpdir(), "synod-snapshot-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -46,12 +54,12 @@ test("the copy is complete, and is freed after the last part", async () => {
 
 test("the copy is freed if the caller stops", async () => {
   const { store, freed } = storeOf(2);
-  const [first] = (await takeSnapshot(store, noAccounts)).parts;
+  const [first] = (await snapshotOf(store, async () => ({ accounts: noAccounts }))).parts;
   expect([first?.length, freed()]).toEqual([4096, [true]]);
 });
 
 test("the copy is freed if the store fails", async () => {
   const { store, freed } = storeOf(3, 3);
-  await expect(takeSnapshot(store, noAccounts)).rejects.toThrow("no majority");
+  await expect(snapshotOf(store, async () => ({ accounts: noAccounts }))).rejects.toThrow("no majority");
   expect(freed()).toEqual([true]);
 });

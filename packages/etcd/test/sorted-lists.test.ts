@@ -1,8 +1,10 @@
 /** A sorted list of several pages, which its reader sorts. */
-import { forwarded, type PageTaker } from "@synod/client/internal";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { RangeRequest, RangeResponse } from "../src/messages/kv.ts";
-import { startBesideReplica } from "./beside-replica.ts";
+import { callWith, newContext, startBesideReplica } from "./beside-replica.ts";
+import { scheduler } from "../src/scheduler.ts";
+import { decode } from "../src/protobuf/decode.ts";
+import { readList } from "../src/services/lists.ts";
 
 const targets = {
   key: "KEY",
@@ -46,10 +48,10 @@ test.each([
       });
     expect(keysOf((await list({ keys_only: true })).kvs)).toBe(expected);
     expect(keysOf((await list({ limit: 5 })).kvs)).toBe(expected.slice(0, 5));
-    state.leaderReads = 0;
+    state.readIndexes = 0;
     const { kvs, count, more } = await list({});
     // Only the revision comes through the session.
-    expect([keysOf(kvs), count, more, state.leaderReads]).toEqual([expected, 7, false, 1]);
+    expect([keysOf(kvs), count, more, state.readIndexes]).toEqual([expected, 7, false, 1]);
     const fills = kvs.toSorted((one, other) => Buffer.compare(one.key, other.key)).map(({ value }) => value[359_999]);
     expect(fills).toEqual([3, 2, 2, 1, 2, 1, 3]);
     const order = { by, descending: sort_order === "DESCEND" };
@@ -63,14 +65,15 @@ test("an unknown order is refused", async () => {
 });
 
 test("other work gets a turn between the pages of a sorted list, when they are read and when they are merged", async () => {
-  const { store, put } = await startBesideReplica();
+  const { context, put } = newContext();
   for (const each of ["a", "b"]) await put([each], 1_500_000);
+  await context.access.known();
   const steps: unknown[] = [];
-  const taker: PageTaker = {
-    begin() {},
-    take: (records) => records.forEach((record) => steps.push(keysOf([record]))),
-    pause: async () => void steps.push("pause"),
-  };
-  await store.range({ key, end, order: { by: "value", descending: true } }, forwarded({}, taker));
-  expect(steps).toEqual(["pause", "b", "pause", "a"]);
+  using _ = vi
+    .spyOn(scheduler, "admits")
+    .mockImplementation((work) => (work === "long calls" && steps.push("pause"), true));
+  const take = (kvs: Buffer) => void steps.push(...decode(RangeResponse, kvs).kvs.map((record) => String(record.key)));
+  const range = { key, end, order: { by: "value", descending: true } } as const;
+  await readList(context, range, callWith(), {}, { begin() {}, take });
+  expect(steps).toEqual(["pause", "pause", "b", "pause", "a", "pause"]);
 });

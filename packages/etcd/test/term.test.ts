@@ -1,15 +1,12 @@
 /** Patroni refuses a member whose term is lower than one that it has seen in an earlier answer of any member. */
 import { performance } from "node:perf_hooks";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { EtcdServer, type EtcdStore } from "../src/index.ts";
+import { EtcdServer } from "../src/index.ts";
 import { MemberListRequest, MembersResponse } from "../src/messages/cluster.ts";
 import { RawClient } from "./raw-client.ts";
+import { newNode } from "./beside-replica.ts";
 
 const report = vi.fn<() => Promise<number>>();
-const store = {
-  range: async () => ({ revision: 1, records: [], more: false, count: 0 }),
-  async *changes() {},
-} as unknown as EtcdStore;
 let now = 0;
 let server: EtcdServer;
 
@@ -18,7 +15,7 @@ beforeEach(async () => {
   report.mockReset().mockResolvedValue(7);
   const view = async () => ({ leader: 1n, term: await report(), index: 1, appliedIndex: 1, storedBytes: 0 });
   const cluster = { clusterId: 1n, memberId: 1n, view, members: async () => [] };
-  server = await EtcdServer.start({ store, cluster, host: "127.0.0.1", port: 0 });
+  server = await EtcdServer.startOn(newNode().ownStore, { cluster, host: "127.0.0.1", port: 0 });
 });
 afterEach(async () => {
   vi.restoreAllMocks();

@@ -1,15 +1,14 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { largeReads, largeWrites } from "../src/transfers.ts";
+import { scheduler } from "../src/scheduler.ts";
 import { fedConnection, preface } from "./fed-connection.ts";
 
 test("after the slice of a turn, large reads and writes wait, and small ones do not", async () => {
   const [small, large] = [fedConnection(), fedConnection()];
   await setImmediate();
   const [read, write] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  for (const queue of [largeReads, largeWrites]) vi.spyOn(queue, "admitsAtOnce").mockReturnValue(false);
-  vi.spyOn(largeReads, "wait").mockReturnValue(read.promise);
-  vi.spyOn(largeWrites, "wait").mockReturnValue(write.promise);
+  vi.spyOn(scheduler, "admits").mockReturnValue(false);
+  vi.spyOn(scheduler, "wait").mockImplementation((work) => (work === "receiving" ? read : write).promise);
   onTestFinished(() => void vi.restoreAllMocks());
   const writes = [small, large].map(({ socket }) => vi.spyOn(socket, "write"));
   // The server acknowledges each of these empty settings with as many bytes.

@@ -5,13 +5,12 @@ import { clusterSource, EtcdServer } from "../src/index.ts";
 import { LargeRequests } from "../src/large-requests.ts";
 import { CampaignRequest, LockRequest, LockResponse } from "../src/messages/lease.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
-import type { Call } from "../src/server/method.ts";
-import type { Backing } from "../src/services/backing.ts";
 import { takeTurn } from "../src/services/turns.ts";
-import type { EtcdStore } from "../src/store.ts";
 import { base64, post } from "./json-calls.ts";
 import { RawClient } from "./raw-client.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
+import { Store, storeOf } from "../src/store.ts";
+import { callWith, newContext } from "./beside-replica.ts";
 
 let server: SynodServer;
 beforeAll(async () => void (server = await startSynod()));
@@ -77,12 +76,11 @@ test.for([
   if (isHolder) await post(server, "lock/lock", request);
   // A call that is alone in the queue reads nothing. So another client is there, and leaves just before the failure.
   await server.store.put(`${name}/other`, "");
-  const range = server.store.range.bind(server.store);
-  const reads = vi.spyOn(server.store, "range");
+  const reads = vi.spyOn(Store.prototype, "range");
   onTestFinished(() => reads.mockRestore());
   const refused = new Overloaded({ message: "too many calls wait", mayTakeEffect: false });
   const fail = () => server.store.delete(`${name}/other`).then(() => Promise.reject(refused));
-  reads.mockImplementation((asked, options) => (asked.order ? fail() : range(asked, options)));
+  reads.mockImplementation(fail);
   expect(await post(server, "lock/lock", request)).toHaveProperty("error");
   expect(await server.store.count(`${name}/`)).toBe(keys);
 });
@@ -90,8 +88,8 @@ test.for([
 test("a free lock takes one transaction, and of two calls at once only one gets it", async () => {
   const name = base64("free");
   const leases = [await grant(), await grant()];
-  using reads = vi.spyOn(server.store, "range");
-  using transactions = vi.spyOn(server.store, "transact");
+  using reads = vi.spyOn(Store.prototype, "range");
+  using transactions = vi.spyOn(Store.prototype, "transact");
   const { key } = await post(server, "lock/lock", { name, lease: leases[0] });
   expect([reads.mock.calls.length, transactions.mock.calls.length]).toEqual([0, 1]);
   await post(server, "lock/unlock", { key });
@@ -115,9 +113,9 @@ test.for(["gRPC", "JSON"])(
     const lease = String(await grant());
     const release = vi.fn();
     using admit = vi.spyOn(LargeRequests.prototype, "admit").mockImplementation(({ receive }) => (receive(), release));
-    const transact = server.store.transact.bind(server.store);
+    const transact = storeOf(server.store).transact.bind(storeOf(server.store));
     const joined = Promise.withResolvers<number>();
-    using transactions = vi.spyOn(server.store, "transact");
+    using transactions = vi.spyOn(Store.prototype, "transact");
     transactions.mockImplementationOnce((...given) =>
       transact(...given).finally(() => joined.resolve(release.mock.calls.length)),
     );
@@ -142,24 +140,19 @@ test.for(["gRPC", "JSON"])(
 );
 
 test("a call without a lease that is cancelled while it takes a free lock leaves no key", async () => {
+  const { context, store, ownStore } = newContext();
   const ending = new AbortController();
-  const transact = server.store.transact.bind(server.store);
-  using transactions = vi.spyOn(server.store, "transact");
+  const transact = ownStore.transact.bind(ownStore);
+  using transactions = vi.spyOn(Store.prototype, "transact");
   transactions.mockImplementationOnce((...given) => transact(...given).finally(() => ending.abort()));
-  const backing = { storeFor: () => server.store, waiters: new Set() } as unknown as Backing;
-  const taking = takeTurn(backing, { name: Buffer.from("gone"), lease: 0n }, {
-    signal: ending.signal,
-  } as unknown as Call);
+  const taking = takeTurn(context, { name: Buffer.from("gone"), lease: 0n }, callWith(ending.signal));
   await expect(taking).rejects.toThrow("context canceled");
-  expect(await server.store.count("gone/")).toBe(0);
+  expect(await store.range({ prefix: "gone/" })).toMatchObject({ count: 0, revision: 3 });
 });
 
 test("a call that arrives together with its cancellation takes no lock", async () => {
-  const unreachable = { transact: () => expect.unreachable() } as unknown as EtcdStore;
-  const backing = { storeFor: () => unreachable } as unknown as Backing;
   const ending = new AbortController();
-  const call = { timeoutMs: undefined, signal: ending.signal } as unknown as Call;
-  const taking = takeTurn(backing, { name: Buffer.from("late"), lease: 1n }, call);
+  const taking = takeTurn(newContext().context, { name: Buffer.from("late"), lease: 1n }, callWith(ending.signal));
   ending.abort();
   await expect(taking).rejects.toThrow("context canceled");
 });
@@ -236,14 +229,7 @@ test("an observer is told of the next leader when the first one resigns", async 
 test("an observer continues after a compaction, and is told each proclamation once", async () => {
   const name = base64("observed");
   const { leader } = await post(server, "election/campaign", { name, lease: await grant(), value: base64("one") });
-  const { store } = server;
-  const changes = store.changes.bind(store);
-  let isCompacted = false;
-  const watches = vi.spyOn(store, "changes").mockImplementation((options) => {
-    if (isCompacted) return changes(options);
-    isCompacted = true;
-    throw new StoreError("compacted");
-  });
+  const watches = vi.spyOn(Store.prototype, "history").mockRejectedValueOnce(new StoreError("compacted"));
   const over = new AbortController();
   onTestFinished(() => {
     over.abort();
@@ -251,7 +237,7 @@ test("an observer continues after a compaction, and is told each proclamation on
   });
   const request = { method: "POST", body: JSON.stringify({ name }), signal: over.signal };
   const { body } = await fetch(`http://127.0.0.1:${server.port}/v3/election/observe`, request);
-  await expect.poll(() => watches.mock.calls.length).toBe(2);
+  await expect.poll(() => watches.mock.calls.length).toBeGreaterThan(1);
   await post(server, "election/proclaim", { leader, value: base64("two") });
   let told = "";
   for await (const part of body ?? []) {
@@ -263,10 +249,9 @@ test("an observer continues after a compaction, and is told each proclamation on
 
 test("an observer that waits for a leader is told its first value, also if the next one follows at once", async () => {
   const name = base64("awaited");
-  const { store } = server;
-  const range = store.range.bind(store);
+  const range = Store.prototype.range.bind(storeOf(server.store));
   // The observer finds no leader, and continues only after both writes.
-  const reads = vi.spyOn(store, "range").mockImplementationOnce(async (...asked) => {
+  const reads = vi.spyOn(Store.prototype, "range").mockImplementationOnce(async (...asked) => {
     const empty = await range(...asked);
     const { leader } = await post(server, "election/campaign", { name, value: base64("one") });
     await post(server, "election/proclaim", { leader, value: base64("two") });

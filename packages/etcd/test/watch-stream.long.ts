@@ -1,16 +1,13 @@
-import { once } from "node:events";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { LeaseKeepAliveRequest } from "../src/messages/lease.ts";
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
-import type { Call } from "../src/server/method.ts";
 import { requestsOf } from "../src/server/requests.ts";
-import type { Backing } from "../src/services/backing.ts";
 import { watchMethods } from "../src/services/watch.ts";
-import { Feed } from "../src/watch/feed.ts";
 import { parsing } from "./json-calls.ts";
 import { messagesOf, RawClient } from "./raw-client.ts";
 import { startSynod } from "./synod-server.ts";
+import { callWith, newContext } from "./beside-replica.ts";
 
 const putOf = (key: string) => ({ kind: "put", key: Buffer.from(key), value: Buffer.from("v") }) as const;
 
@@ -18,25 +15,17 @@ test("a stream creates its watches together, and answers in the order of the req
   const closing = new AbortController();
   const { signal } = closing;
   const asked: (() => void)[] = [];
-  const backing = {
-    // The store answers the requests of all three watches at once, the last one first.
-    revision: () =>
+  const { context, ownStore } = newContext();
+  const status = await ownStore.status();
+  // The store answers the requests of all three watches at once, the last one first.
+  vi.spyOn(ownStore, "status").mockImplementation(
+    () =>
       new Promise((resolve) => {
-        asked.push(() => resolve(5));
+        asked.push(() => resolve(status));
         if (asked.length === 3) for (const answer of asked.toReversed()) answer();
       }),
-    access: { of: async () => ({ requireRead: () => undefined }) },
-    header: () => ({}),
-    store: {
-      changes: () => ({
-        async *[Symbol.asyncIterator]() {
-          await new Promise((resolve) => signal.addEventListener("abort", resolve));
-        },
-      }),
-    },
-  } as unknown as Backing;
-  const feed = new Feed(backing);
-  const [method] = watchMethods(backing, feed);
+  );
+  const [method] = watchMethods(context);
   if (method?.kind !== "stream") throw new Error("Watch is a stream");
 
   async function* requests() {
@@ -47,30 +36,17 @@ test("a stream creates its watches together, and answers in the order of the req
   const send = (answer: unknown): undefined => {
     if (answers.push(answer) === 3) hasAll.resolve();
   };
-  const serving = method.callJson(requestsOf(requests()), parsing(send), { signal, peer: {} } as unknown as Call);
+  const serving = method.callJson(requestsOf(requests()), parsing(send), callWith(signal));
   await hasAll.promise;
   expect(answers).toMatchObject([{ watch_id: "7" }, { watch_id: "3" }, { watch_id: "9" }]);
   closing.abort();
-  feed.close();
   await serving;
 });
 
 test("each watch gets its progress notification, also if the buffer is full after each", async () => {
   const closing = new AbortController();
   const { signal } = closing;
-  const backing = {
-    revision: async () => 5,
-    access: { of: async () => ({ requireRead: () => undefined }) },
-    leader: { isPresent: async () => true },
-    header: () => ({}),
-    store: {
-      changes: () => ({
-        [Symbol.asyncIterator]: () => ({ next: () => once(signal, "abort").then(() => ({ done: true })) }),
-      }),
-    },
-  } as unknown as Backing;
-  const feed = new Feed(backing);
-  const [method] = watchMethods(backing, feed, 1);
+  const [method] = watchMethods(newContext().context, 1);
   if (method?.kind !== "stream") throw new Error("Watch is a stream");
   const ids = ["1", "2", "3"];
   async function* requests() {
@@ -80,9 +56,8 @@ test("each watch gets its progress notification, also if the buffer is full afte
   const send = async (answer: unknown): Promise<void> => {
     if (Object(answer).created !== true) notified.add(Object(answer).watch_id);
   };
-  const serving = method.callJson(requestsOf(requests()), parsing(send), { signal, peer: {} } as unknown as Call);
+  const serving = method.callJson(requestsOf(requests()), parsing(send), callWith(signal));
   await expect.poll(() => notified).toEqual(new Set(ids));
-  feed.close();
   closing.abort();
   await serving;
 });
@@ -90,24 +65,13 @@ test("each watch gets its progress notification, also if the buffer is full afte
 test("a watch without a revision never needs earlier changes, which a compaction may have removed", async () => {
   const closing = new AbortController();
   const { signal } = closing;
-  const asked = Promise.withResolvers<number>();
-  const backing = {
-    revision: async () => 5,
-    // The feed continues while the permission is checked.
-    access: { of: () => feed.reach(9).then(() => ({ requireRead: () => undefined })) },
-    header: (revision: number) => ({ revision }),
-    store: {
-      changes: ({ from }: { from: number }) => ({
-        requestProgress: () => undefined,
-        async *[Symbol.asyncIterator]() {
-          asked.resolve(from);
-          await once(signal, "abort");
-        },
-      }),
-    },
-  } as unknown as Backing;
-  const feed: Feed = new Feed(backing);
-  const [method] = watchMethods(backing, feed);
+  const { context, ownStore } = newContext();
+  const reads = vi.spyOn(ownStore, "history");
+  // The feed continues while the permission is checked.
+  vi.spyOn(context.access, "of").mockImplementation(
+    async () => (await context.feed.reach(9), { requireRead() {} }) as never,
+  );
+  const [method] = watchMethods(context);
   if (method?.kind !== "stream") throw new Error("Watch is a stream");
 
   async function* requests() {
@@ -115,10 +79,9 @@ test("a watch without a revision never needs earlier changes, which a compaction
   }
   const answers: unknown[] = [];
   const send = (answer: unknown): undefined => void answers.push(answer);
-  const serving = method.callJson(requestsOf(requests()), parsing(send), { signal, peer: {} } as unknown as Call);
-  expect(await asked.promise).toBe(10);
+  const serving = method.callJson(requestsOf(requests()), parsing(send), callWith(signal));
+  await expect.poll(() => reads.mock.calls[0]?.[0].from.slot).toBe(10);
   expect(answers).toMatchObject([{ created: true, header: { revision: "9" } }]);
-  feed.close();
   closing.abort();
   await serving;
 });
@@ -251,48 +214,19 @@ test("a request for progress is answered, not too low, if a watch overtakes the 
   const { signal } = closing;
   // The read for the request sees revision 5, and is answered after the watch has read up to 7.
   const reads = [5, sent.promise.then(() => 5), 7];
-  const written = {
-    revision: 4,
-    changes: [
-      {
-        kind: "put",
-        record: {
-          key: Buffer.from("a"),
-          value: Buffer.alloc(0),
-          createRevision: 4,
-          modRevision: 4,
-          version: 1,
-          lease: 0n,
-        },
-      },
-    ],
-  };
-  const backing = {
-    revision: async () => reads.shift(),
-    access: { of: async () => ({ requireRead: () => undefined }) },
-    header: (revision: number) => ({ revision }),
-    store: {
-      changes: ({ from }: { from: number }) => ({
-        requestProgress: () => undefined,
-        async *[Symbol.asyncIterator]() {
-          if (from === 3) yield* [written, { revision: 7, changes: [] }];
-          await once(signal, "abort");
-        },
-      }),
-    },
-    internals: { localChanges: () => ({ changes: [], through: 7 }) },
-  } as unknown as Backing;
-  const feed = new Feed(backing);
-  const [method] = watchMethods(backing, feed);
+  const { context, ownStore, put } = newContext();
+  for (const key of "zzazzz") await put([key]);
+  const status = await ownStore.status();
+  vi.spyOn(ownStore, "status").mockImplementation(async () => ({ ...status, revision: (await reads.shift()) ?? 7 }));
+  const [method] = watchMethods(context);
   if (method?.kind !== "stream") throw new Error("Watch is a stream");
   async function* requests() {
     yield* [{ create_request: { key: btoa("a"), start_revision: 3 } }, { progress_request: {} }];
   }
   const answers: unknown[] = [];
   const send = (answer: unknown): undefined => void (answers.push(answer) === 2 && sent.resolve());
-  const serving = method.callJson(requestsOf(requests()), parsing(send), { signal, peer: {} } as unknown as Call);
-  await expect.poll(() => answers[2]).toEqual({ watch_id: "-1", header: { revision: "7" } });
-  feed.close();
+  const serving = method.callJson(requestsOf(requests()), parsing(send), callWith(signal));
+  await expect.poll(() => answers[2]).toMatchObject({ watch_id: "-1", header: { revision: "7" } });
   closing.abort();
   await serving;
 });

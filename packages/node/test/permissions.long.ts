@@ -91,7 +91,7 @@ test("a client that may write cannot reach the accounts, even with a codec of it
   ]);
   expect(calls.map(({ status }) => status)).toEqual(["rejected", "rejected"]);
   await using administrator = await connect(await settingsOf("client"));
-  expect(await internalsOf(administrator.client())?.accounts(patient)).toMatchObject({ version: 0 });
+  expect(await accountsOf(administrator.client())).toMatchObject({ version: 0 });
 });
 
 test("a client without a certificate or without TLS is refused", async () => {
@@ -151,3 +151,11 @@ test("a node survives any bytes that arrive at its port", async () => {
   expect(said()).not.toMatch(/^somebody/m);
   expect(said()).not.toMatch(/SSL routines|hang up/);
 });
+
+function accountsOf(client: object) {
+  return internalsOf(client).connection.session.query(
+    (query) => encodeAccounts(query, undefined),
+    readAccounts,
+    patient,
+  );
+}

@@ -20,3 +20,4 @@ export { LogTail, recordsOf, type LogPoint, type LogRecords } from "./log-tail.t
 export { failedMigrationSlot, type MigratingMachine } from "./failed-migration.ts";
 export { unnamedWrites, unnamedWritesOf } from "./touches.ts";
 export * from "./restore-steps.ts";
+export { ReplicaUnavailable } from "./replica-unavailable.ts";

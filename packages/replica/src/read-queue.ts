@@ -1,7 +1,6 @@
 /**
- * Runs reads in slices of time. A replica may share its thread with the other roles of its node, so a burst of slow queries would
- * otherwise delay writes and heartbeats until the node loses its leadership. Reads that must wait are answered from a later state,
- * which is still correct.
+ * Runs reads in slices of time, so that a burst of slow queries does not delay writes. Reads that must wait are answered from a later
+ * state, which is still correct.
  */
 import { limits, type Address } from "@synod/protocol";
 import { byteString } from "@synod/wire/internal";

@@ -16,7 +16,7 @@ export type Respond = (client: Address, reply: Uint8Array, hasWaited?: boolean) 
 
 export type Postpone = (client: Address, query: Uint8Array) => void;
 
-/** Sending more to the waiting reads of one slot would delay the other roles of the thread. */
+/** Sending more to the waiting reads of one slot would delay the next slots. */
 const maxAnsweredBytes = 8 * 1024 * 1024;
 
 const nothing = new Uint8Array(0);
@@ -67,18 +67,12 @@ export class Reads {
   }
 
   /** See `Replica.answerNow`. */
-  answerNow(query: Uint8Array): Uint8Array | undefined {
+  answerNow(query: Uint8Array): Uint8Array {
     this.#recent.begin(undefined);
     this.#slice.drop();
     this.#replies.clear();
     this.#query.reset(query);
-    try {
-      this.#machine.query(this.#query, this.#replies, this.#recent);
-    } catch {
-      // The caller gets the reason if it asks in the usual way.
-      this.#counters.refused += 1;
-      return undefined;
-    }
+    this.#machine.query(this.#query, this.#replies, this.#recent);
     return this.#replies.view();
   }
 

@@ -12,6 +12,7 @@ import { ReadSlice } from "./read-slice.ts";
 import { Reads, type Postpone, type Respond } from "./reads.ts";
 import { RecentValues } from "./recent-values.ts";
 import { maxSentBytes, Refusals, replyBytes } from "./refusals.ts";
+import { ReplicaUnavailable } from "./replica-unavailable.ts";
 import * as replies from "./replies.ts";
 import { Sessions, type Session } from "./sessions.ts";
 import { newCounters, type ReplicaCounters } from "./replica-counters.ts";
@@ -141,9 +142,14 @@ export class Replica {
     if (reply !== undefined && reply.length <= maxSentBytes) respond(client, reply);
   }
 
-  /** Answers one query at once, even if it asks to wait; undefined if the machine refuses it. The next call overwrites the answer. */
-  answerNow(query: Uint8Array): Uint8Array | undefined {
-    return this.#halted === undefined ? this.#reads.answerNow(query) : undefined;
+  /**
+   * Answers one query at once, even if it asks to wait. The next call overwrites the answer.
+   *
+   * @throws ReplicaUnavailable, or the error with which the machine refuses the query
+   */
+  answerNow(query: Uint8Array): Uint8Array {
+    if (this.#halted !== undefined) throw new ReplicaUnavailable(this.#halted.message);
+    return this.#reads.answerNow(query);
   }
 
   /**

@@ -1,5 +1,12 @@
 /** `synod doctor` tries to commit, asks all nodes for their status, and prints the problems that follow. */
-import { commitNothing, NotAnswered, Timeout, type ConnectOptions, type RemoteCluster } from "@synod/client/internal";
+import {
+  internalsOf,
+  commitNothing,
+  NotAnswered,
+  Timeout,
+  type ConnectOptions,
+  type RemoteCluster,
+} from "@synod/client/internal";
 import { showJson, visible } from "@synod/client/internal/prompt";
 import type { NodeStatus } from "@synod/node";
 import { errorMessage } from "@synod/storage/internal";
@@ -12,7 +19,6 @@ import { setTimeout } from "node:timers/promises";
 import { json } from "@synod/cli/command-line";
 import { failWith, ProgramError, Refused } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
-import { storeOf } from "../history/past.ts";
 import { connectWith, place, refuse, settingsOf, type Place } from "../remote/reach.ts";
 import { diagnose, type Diagnosis } from "./diagnose.ts";
 import { named, problemKinds, type Findings, type Problem, type SeenNode } from "./findings.ts";
@@ -52,7 +58,7 @@ async function askNode(cluster: RemoteCluster, node: number, address: string): P
 
 /** Without a majority, a replica may still answer with an older state. */
 function askStore(cluster: RemoteCluster): Promise<Findings["store"]> {
-  const store = storeOf(cluster.client());
+  const store = internalsOf(cluster.client());
   return store
     .status({ deadlineMs: 3000 })
     .catch(() => store.status({ deadlineMs: 1000, staleMs: Infinity }))

@@ -1,4 +1,5 @@
 /** `synod history KEY` prints the changes of a key that the store still has, with their times. */
+import { internalsOf } from "@synod/client/internal";
 import type { KeyValueClient } from "@synod/client";
 import { showJson, textOrBase64 } from "@synod/client/internal/prompt";
 import { markOf, StoreError, type KeyChange, type KeyRecord, type TimeMark } from "@synod/machines/internal";
@@ -10,7 +11,7 @@ import { json, wholeNumber } from "@synod/cli/command-line";
 import { print } from "@synod/cli/output";
 import { attempt, explained, following, place, reach, type Place } from "../remote/reach.ts";
 import { showTime } from "../time-flag.ts";
-import { changesUntilNow, marksOf, storeOf } from "./past.ts";
+import { changesUntilNow, marksOf } from "./past.ts";
 import { base64, counted, readKey, shortValue } from "./typed-key.ts";
 
 interface KeyHistory {
@@ -25,13 +26,13 @@ interface KeyHistory {
 
 /** A full history loses its oldest revision with each write, so each further attempt begins later. */
 async function readHistory(client: KeyValueClient, key: Uint8Array, limit: number): Promise<KeyHistory> {
-  let begin = Math.max(1, (await storeOf(client).status()).compacted);
+  let begin = Math.max(1, (await internalsOf(client).status()).compacted);
   for (let margin = 0; ; margin = 2 * margin + 1) {
     try {
       return await readFrom(client, key, begin, limit);
     } catch (failure) {
       if (!(failure instanceof StoreError && failure.reason === "compacted")) throw failure;
-      begin = Math.min(failure.revision + margin, (await storeOf(client).status()).revision);
+      begin = Math.min(failure.revision + margin, (await internalsOf(client).status()).revision);
     }
   }
 }

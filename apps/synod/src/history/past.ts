@@ -1,17 +1,10 @@
 /** Reads the past of a running cluster: the changes that it still has, and the times of its revisions. */
 import { CommandRefused, WrongService, type KeyValueClient, type RemoteCluster } from "@synod/client";
-import { internalsOf, type StoreInternals } from "@synod/client/internal";
 import type { KeyRange, RevisionChanges } from "@synod/machines";
 import { revisionTimes, type TimeMark } from "@synod/machines/internal";
 
 /** Each call may take this long, so that an election on a busy cluster does not end a command. */
 export const patiently = { deadlineMs: 20_000 } as const;
-
-export function storeOf(client: KeyValueClient): StoreInternals {
-  const internals = internalsOf(client);
-  if (internals === undefined) throw new TypeError("expected a client of the store");
-  return internals;
-}
 
 /** The times of revisions, or the reason why the cluster records none. */
 export async function marksOf(cluster: RemoteCluster): Promise<readonly TimeMark[] | string> {

@@ -1,15 +1,16 @@
 /** The keys of a prefix as of a time or a revision, from the history of the running cluster. */
+import { internalsOf } from "@synod/client/internal";
 import type { KeyValueClient, RemoteCluster } from "@synod/client";
 import { StoreError, type KeyRange, type KeyRecord } from "@synod/machines";
 import { markAsOf, markOf } from "@synod/machines/internal";
 import { showTime } from "../time-flag.ts";
-import { marksOf, patiently, storeOf } from "./past.ts";
+import { marksOf, patiently } from "./past.ts";
 import type { Records } from "./restore-plan.ts";
 
 export type Point = { readonly atMs: number } | { readonly revision: number };
 
 async function* recordsAt(client: KeyValueClient, range: KeyRange, revision: number): AsyncGenerator<KeyRecord> {
-  for await (const { records } of storeOf(client).pages({ ...range, revision }, patiently)) yield* records;
+  for await (const { records } of internalsOf(client).pages({ ...range, revision }, patiently)) yield* records;
 }
 
 /** The keys with which the earlier ones are compared. */
@@ -50,7 +51,7 @@ async function revisionAsOf(cluster: RemoteCluster, client: KeyValueClient, atMs
   if (typeof marks === "string") throw new Error(`${marks}; use --revision`);
   const mark = markAsOf(marks, atMs, Date.now());
   if (mark !== undefined) return mark.revision;
-  throw await tooOld(cluster, showTime(atMs), (await storeOf(client).status(patiently)).compacted);
+  throw await tooOld(cluster, showTime(atMs), (await internalsOf(client).status(patiently)).compacted);
 }
 
 async function tooOld(cluster: RemoteCluster, asked: string, compacted: number): Promise<Error> {

@@ -7,17 +7,14 @@
  */
 import { readHistory, StoreError, type HistoryPage, type KeyRange, type RevisionChanges } from "@synod/machines";
 import { encodeHistory, type ChangePlace, type KeyChange } from "@synod/machines/internal";
-import { readHistoryTogether } from "@synod/store/internal";
 import { lasting } from "../base/admission.ts";
 import { showValue } from "../base/numbers.ts";
 import { Cancelled, Closed } from "../errors.ts";
 import { withJson } from "../base/json.ts";
 import type { Known } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
-import { answerTo, eachAs, eachOf, resultOf, type Routine, type Telling } from "../base/routine.ts";
-import type { LocalReplica } from "../session/connection.ts";
+import { answerTo, eachAs, type Routine, type Telling } from "../base/routine.ts";
 import type { Session } from "../session/session.ts";
-import { isComplete, PushedChanges, type TakeChanges } from "./pushed-changes.ts";
 import { keysOptions, type WithKeys } from "./requests.ts";
 
 export interface ChangesOptions extends KeyRange {
@@ -45,27 +42,7 @@ export const changesOptions: Known<WithKeys<ChangesOptions>> = {
   progressMs: true,
 };
 
-const continuesKey = Symbol.for("synod.changes.continues");
-
-/** Marks a watch that takes over from one that was just running. It may read the changes that the other one still holds. */
-export function continued(options: ChangesOptions): ChangesOptions {
-  return Object.assign({ [continuesKey]: true }, options);
-}
-
-const pushedKey = Symbol.for("synod.changes.pushed");
-
-/**
- * Marks a watch that gets its changes from the replica in the client's thread, if there is one. That costs a query for each slot, so
- * it suits only few watches. Their records have no `toJSON`, and those of a page share their memory.
- *
- * @param take gets these changes, while the reader waits for the next report
- */
-export function pushed(options: ChangesOptions, take: TakeChanges): ChangesOptions {
-  return Object.assign({ [pushedKey]: take }, options);
-}
-
 export interface ChangesParts {
-  readonly localReplica?: LocalReplica | undefined;
   readonly session: Pick<Session, "submitQuery">;
   readonly now: () => number;
   /** Returns the revision of the store, once it has revisions. */
@@ -85,7 +62,7 @@ type Asked = readonly [page: HistoryPage, isUrgent: boolean];
 
 export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   readonly #parts: ChangesParts;
-  readonly #options: ChangesOptions & { readonly [pushedKey]?: TakeChanges };
+  readonly #options: ChangesOptions;
   #wantsProgress = false;
   /** Whether progress was requested after the last query for it was sent. Its answer may lack a write from before that request. */
   #isRequestedAgain = false;
@@ -114,19 +91,12 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<RevisionChanges, undefined, void> {
-    const isPushed = pushedKey in this.#options;
-    return leavable(
-      (signal) => (isPushed ? eachOf(this.tell(signal)) : eachAs(this.tell(signal), changesWithJson, signal)),
-      this.#options.signal,
-    );
+    return leavable((signal) => eachAs(this.tell(signal), changesWithJson, signal), this.#options.signal);
   }
 
   *tell(signal: AbortSignal): Telling<RevisionChanges> {
-    const { from = 0, progressMs = Infinity, [pushedKey]: take } = this.#options;
-    const { revision: currentRevision, now, localReplica } = this.#parts;
-    const pushes = localReplica && take && new PushedChanges(localReplica, take);
-    const endWait = (): void => pushes?.end();
-    if (pushes !== undefined) signal.addEventListener("abort", endWait);
+    const { from = 0, progressMs = Infinity } = this.#options;
+    const { revision: currentRevision, now } = this.#parts;
     try {
       const revision = yield* currentRevision(signal);
       const start = from === 0 ? revision + 1 : from;
@@ -136,16 +106,8 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
       let toldAt = now();
       /** The next answer may come from a replica that is further behind. */
       let highest = 0;
-      let isContinued = continuesKey in this.#options;
-      // A watch that takes over from a running one probably gets its next change soon.
-      let isBusy = isContinued;
-      for (;;) {
-        const mayPush: boolean = pushes !== undefined && isBusy && !this.#wantsProgress && !signal.aborted;
-        const own: HistoryPage | undefined = pushes && mayPush ? yield* this.#pushedBy(pushes, place) : undefined;
-        const [page, isUrgent]: Asked = own ? [own, false] : yield* this.#ask(place, isContinued, signal);
-        isContinued = true;
-        // The further pages of many changes come by long poll, which lets other work run between them.
-        isBusy = page.changes.length > 0 && isComplete(page);
+      for (let isContinued = false; ; isContinued = true) {
+        const [page, isUrgent]: Asked = yield* this.#ask(place, isContinued, signal);
         for (const { revision: changed, kind, record, previous } of page.changes) {
           if (last !== undefined && last.revision !== changed) yield last;
           if (last?.revision !== changed) last = { revision: changed, changes: [] };
@@ -169,19 +131,6 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
       }
     } catch (failure) {
       if (!(failure instanceof Closed) && !(failure instanceof Cancelled && signal.aborted)) throw failure;
-    } finally {
-      signal.removeEventListener("abort", endWait);
-      pushes?.close();
-    }
-  }
-
-  *#pushedBy(pushes: PushedChanges, from: ChangePlace): Routine<HistoryPage | undefined> {
-    const { key, end, previous, only } = this.#options;
-    this.#nudge = () => pushes.end();
-    try {
-      return yield* resultOf(pushes.follow({ key, end, previous, only, from, isContinued: true }));
-    } finally {
-      this.#nudge = undefined;
     }
   }
 
@@ -205,7 +154,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
           if (!mayWait) this.#isRequestedAgain = false;
           this.#parts.session.submitQuery(
             (query) => encodeHistory(query, { key, end, previous, only, from: place, mayWait, isContinued }),
-            pushedKey in this.#options ? readHistoryTogether : readHistory,
+            readHistory,
             (page) => resolve([page, !mayWait]),
             fail,
             { ...lasting(over.signal), isPatient: mayWait },
@@ -233,6 +182,11 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
       if (isNudged) over.abort();
     }
   }
+}
+
+/** Whether a page reaches the store's revision. */
+function isComplete({ next, revision }: HistoryPage): boolean {
+  return next.index === 0 && next.slot > revision;
 }
 
 function changesWithJson(revision: RevisionChanges): RevisionChanges {

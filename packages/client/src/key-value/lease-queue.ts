@@ -6,12 +6,16 @@
  */
 import { StoreError, type KeyRange, type RevisionChanges, type Transaction } from "@synod/machines";
 import type { Operation } from "@synod/machines/internal";
+import type { RangeReply, RangeRequest, TransactionReply } from "@synod/store";
 import type { CallOptions } from "../base/admission.ts";
 import { encodeKey } from "../base/texts.ts";
 import type { ChangesOptions } from "./changes.ts";
-import type { StoreClient } from "./store.ts";
 
-type QueueStore = Pick<StoreClient, "range" | "transact" | "changes">;
+export interface QueueStore {
+  range(request: RangeRequest, options?: CallOptions): Promise<RangeReply>;
+  transact(transaction: Transaction, options?: CallOptions): Promise<TransactionReply>;
+  changes(options: KeyRange & Watched): AsyncIterable<RevisionChanges>;
+}
 
 /** `join` does not count the entries of a longer prefix, because its request could become too large. */
 const maxCountedBytes = 64 * 1024;
@@ -164,4 +168,4 @@ function whileExists({ key, token }: QueueEntry, success: Operation[]): Transact
   return { compare, success, failure: [] };
 }
 
-type Watched = Pick<ChangesOptions, "from" | "only" | "signal"> & { readonly key?: Uint8Array };
+type Watched = Pick<ChangesOptions, "only" | "signal"> & { readonly key?: Uint8Array; readonly from: number };

@@ -22,15 +22,9 @@ import {
   type Transaction,
   type TransactionReply,
 } from "@synod/machines/internal";
-import {
-  encodePagedTransaction,
-  readPagedReply,
-  readEncodedPage,
-  viewRangePage,
-  type PagedReply,
-} from "@synod/store/internal";
+import { encodePagedTransaction, readPagedReply } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import { lasting, type CallOptions, type QueryOptions, type WithAnySignal } from "../base/admission.ts";
+import { lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
 import { requireKnown, signalOption, type Known } from "../base/known-options.ts";
 import { leaseSecondsOf, retentionOf, revisionOf } from "./amounts.ts";
@@ -39,15 +33,12 @@ import { backoffMs } from "./backoff.ts";
 import { passed } from "../base/pause.ts";
 import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
-import { isForwarded, minRevisionOf, pageTakerOf } from "../base/forwarded.ts";
 import { describeLease, listLeases } from "./lease-reads.ts";
-import { internalsKey, StoreInternals } from "./internals.ts";
-import { onlyRevision, readAtOnce, replicaPages, transactAtOnce } from "./replica-pages.ts";
-import { passRange, readRange, type EncodedPage, type ReadPage } from "./whole-range.ts";
-import { isWhole, wholeReply, type ReplyReads } from "./whole-reply.ts";
+import { StoreInternals } from "./internals.ts";
+import { readRange, sessionPages } from "./whole-range.ts";
+import { isWhole, readWhole, type ReplyReads } from "./whole-reply.ts";
 import type { Connection } from "../session/connection.ts";
-import type { Asking } from "../session/queries.ts";
-import { CommandRefused, LockLost } from "../errors.ts";
+import { LockLost } from "../errors.ts";
 import { keepLease } from "./keep-lease.ts";
 import {
   keyRangeOf,
@@ -72,16 +63,15 @@ export interface LeaseTerms {
 const rangeQueryOptions: Known<WithKeys<RangeQuery>> = { ...rangeOptions, staleMs: true };
 const leaseTerms: Known<LeaseTerms> = { id: true, ttlSeconds: true };
 
+/** The answer contains only the revision of the store. */
+const onlyRevision = { key: new Uint8Array(0), countOnly: true } as const;
+
 export class StoreClient {
   readonly #connection: Connection;
 
   constructor(connection: Connection) {
     this.#connection = connection;
-    const internals = new StoreInternals(connection, {
-      decoded: (options) => this.#pagesFor(options),
-      encoded: (options) => this.#encodedPagesFor(options),
-    });
-    Object.defineProperty(this, internalsKey, { value: internals });
+    Object.defineProperty(this, "internals", { value: new StoreInternals(connection) });
   }
 
   /**
@@ -89,17 +79,7 @@ export class StoreClient {
    * unless `staleMs` is set, and is not written to the log. Rejects with a StoreError for a revision that is compacted or
    * does not exist yet.
    */
-  range(query: WithKeys<RangeQuery>, options: QueryOptions = {}): Promise<RangeReply> {
-    const isComplete = isForwarded(options) && query.prefix === undefined && this.#connection.hasRevisions;
-    if (!isComplete) return this.#checkedRange(query, options);
-    const { localReplica } = this.#connection;
-    const present = query.staleMs === Infinity && localReplica && readAtOnce(localReplica, query as RangeRequest);
-    if (present) return present;
-    const asked = query.staleMs === undefined ? options : { ...options, staleMs: query.staleMs };
-    return this.#range(query as RangeRequest, asked);
-  }
-
-  async #checkedRange(query: WithKeys<RangeQuery>, options: QueryOptions): Promise<RangeReply> {
+  async range(query: WithKeys<RangeQuery>, options: QueryOptions = {}): Promise<RangeReply> {
     requireKnown("range", query, rangeQueryOptions);
     requireKnown("range", options, storeOptions);
     const { staleMs } = query;
@@ -112,16 +92,10 @@ export class StoreClient {
   }
 
   #range(request: RangeRequest, options: QueryOptions | undefined): Promise<RangeReply> {
-    if (request.end !== undefined) return this.#list(request, options);
+    const { session } = this.#connection;
+    if (request.end !== undefined) return promiseOf(readRange(request, sessionPages(session, options)));
     // The record of a single key always fits into one page.
-    const decode = isForwarded(options) ? viewRangePage : readWholeRange;
-    return this.#connection.session.query((query) => encodeRange(query, request), decode, options);
-  }
-
-  #list(request: RangeRequest, options: QueryOptions | undefined): Promise<RangeReply> {
-    const taker = pageTakerOf(options);
-    if (taker === undefined) return promiseOf(readRange(request, this.#pagesFor(options)));
-    return promiseOf(passRange(request, this.#encodedPagesFor(options), taker));
+    return session.query((query) => encodeRange(query, request), readWholeRange, options);
   }
 
   /**
@@ -130,23 +104,7 @@ export class StoreClient {
    * then. Results may have any size. If large ones can no longer be read after a write, the call rejects with a
    * CommandRefused whose `outcome` is `unanswered`.
    */
-  transact(request: TransactionRequest, options: WriteOptions = {}): Promise<TransactionReply> {
-    if (!isForwarded(options) || !this.#connection.hasRevisions) return this.#checkedTransact(request, options);
-    try {
-      requireSingleWrites(request as Transaction);
-      const { localReplica } = this.#connection;
-      const minRevision = minRevisionOf(options);
-      if (minRevision !== undefined && localReplica !== undefined) {
-        const present = transactAtOnce(localReplica, request as Transaction, minRevision);
-        if (present !== undefined) return Promise.resolve(present);
-      }
-    } catch (failure) {
-      return Promise.reject(failure);
-    }
-    return this.#transact(request as Transaction, options);
-  }
-
-  async #checkedTransact(request: TransactionRequest, options: WriteOptions): Promise<TransactionReply> {
+  async transact(request: TransactionRequest, options: WriteOptions = {}): Promise<TransactionReply> {
     requireKnown("transact", options, storeOptions);
     const { lock } = options;
     const asked = transactionOf(request);
@@ -164,23 +122,13 @@ export class StoreClient {
     const { session } = this.#connection;
     const decode = (reply: ByteReader): TransactionReply | Promise<TransactionReply> => {
       const paged = readPagedReply(reply);
-      return isWhole(paged) ? paged : this.#readWhole(transaction, paged, options);
+      return isWhole(paged) ? paged : readWhole(transaction, paged, this.#replyReads(options));
     };
     const encode = (writer: ByteWriter): void => encodePagedTransaction(writer, transaction);
     return new Promise((resolve, reject) => {
       if (mayWrite(transaction)) session.submitCommand(encode, decode, resolve, reject, options);
       else session.submitQuery(encode, decode, resolve, reject, options);
     });
-  }
-
-  async #readWhole(transaction: Transaction, reply: PagedReply, options: CallOptions): Promise<TransactionReply> {
-    try {
-      return await promiseOf(wholeReply(transaction, reply, this.#replyReads(options)));
-    } catch (failure) {
-      if (!mayWrite(transaction)) throw failure;
-      const message = `the transaction has taken effect in revision ${reply.revision}, but its results could not be read: ${String(failure)}`;
-      throw new CommandRefused({ message, outcome: "unanswered" });
-    }
   }
 
   /**
@@ -216,12 +164,12 @@ export class StoreClient {
    */
   changes(options: WithKeys<ChangesOptions>): Changes {
     requireKnown("changes", options, changesOptions);
-    const { session, time, localReplica } = this.#connection;
+    const { session, time } = this.#connection;
     // A watch with `from` asks for the revision only to be refused by a protocol without revisions.
     const mustAsk = !options.from || !this.#connection.hasRevisions;
     const revision = (signal: AbortSignal): Routine<number> =>
       mustAsk ? resultOf(this.#revision(signal)) : answerTo((resolve) => resolve(0));
-    return new Changes({ ...options, ...keyRangeOf(options) }, { session, now: time.now, revision, localReplica });
+    return new Changes({ ...options, ...keyRangeOf(options) }, { session, now: time.now, revision });
   }
 
   /**
@@ -267,15 +215,9 @@ export class StoreClient {
   }
 
   /** Renews a lease for its full time. Rejects with a StoreError if the lease does not exist. */
-  renewLease(id: bigint, options?: WriteOptions): Promise<LeaseRecord> {
-    const encode = (command: ByteWriter): void => encodeRenew(command, id);
-    if (!isForwarded(options) || !this.#connection.hasRevisions) return this.#checkedRenewal(encode, options);
-    return this.#connection.session.command(encode, readLease, options);
-  }
-
-  async #checkedRenewal(encode: (command: ByteWriter) => void, options?: WriteOptions): Promise<LeaseRecord> {
+  async renewLease(id: bigint, options?: WriteOptions): Promise<LeaseRecord> {
     requireKnown("renewLease", options, storeOptions);
-    return withJson(await this.#command(encode, readLease, options));
+    return withJson(await this.#command((command) => encodeRenew(command, id), readLease, options));
   }
 
   /**
@@ -325,41 +267,16 @@ export class StoreClient {
     return (await this.#query((query) => encodeRange(query, onlyRevision), readRangePage, options)).revision;
   }
 
-  #pagesFor(options: QueryOptions | undefined): ReadPage {
-    return this.#pagesAs(isForwarded(options) ? viewRangePage : readRangePage, options);
-  }
-
-  #encodedPagesFor(options: QueryOptions | undefined): ReadPage<EncodedPage> {
-    const taker = pageTakerOf(options);
-    const ask = this.#pagesAs(readEncodedPage, taker?.signal ? { ...options, signal: taker.signal } : options);
-    const { localReplica } = this.#connection;
-    return localReplica ? replicaPages(localReplica, ask, taker) : ask;
-  }
-
-  #pagesAs<Page>(decode: (reply: ByteReader) => Page, options: WithAnySignal<Asking> | undefined): ReadPage<Page> {
-    return (request, mayBeBehind) => {
-      const encode = (query: ByteWriter): void => encodeRange(query, request);
-      const asking = mayBeBehind ? options : { ...options, staleMs: 0 };
-      return this.#ask(encode, decode, asking);
-    };
-  }
-
   #replyReads(options: CallOptions): ReplyReads {
+    const { session } = this.#connection;
     const upToDate = { ...options, staleMs: 0 };
     return {
-      page: this.#pagesFor(upToDate),
-      history: (request) => this.#ask((query) => encodeHistory(query, request), readHistory, upToDate),
+      page: sessionPages(session, upToDate),
+      history: (request) =>
+        answerTo((resolve, reject) =>
+          session.submitQuery((query) => encodeHistory(query, request), readHistory, resolve, reject, upToDate),
+        ),
     };
-  }
-
-  #ask<Answer>(
-    encode: (query: ByteWriter) => void,
-    decode: (reply: ByteReader) => Answer,
-    options: WithAnySignal<Asking> | undefined,
-  ): Routine<Answer> {
-    return answerTo((resolve, reject) =>
-      this.#connection.session.submitQuery(encode, decode, resolve, reject, options),
-    );
   }
 }
 

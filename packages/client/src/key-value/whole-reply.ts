@@ -7,8 +7,9 @@ import type {
   Transaction,
   TransactionReply,
 } from "@synod/machines/internal";
-import type { LeftOut, PagedReply } from "@synod/store/internal";
-import type { Routine } from "../base/routine.ts";
+import { mayWrite, type LeftOut, type PagedReply } from "@synod/store/internal";
+import { promiseOf, type Routine } from "../base/routine.ts";
+import { CommandRefused } from "../errors.ts";
 import { readRange, type ReadPage } from "./whole-range.ts";
 
 /** The reads of a replica that has applied the transaction. */
@@ -21,7 +22,21 @@ export function isWhole(reply: PagedReply): reply is PagedReply & TransactionRep
   return reply.replies.every((each) => each.kind !== "leftOut" && (each.kind !== "transaction" || isWhole(each)));
 }
 
-export function* wholeReply(transaction: Transaction, reply: PagedReply, reads: ReplyReads): Routine<TransactionReply> {
+export async function readWhole(
+  transaction: Transaction,
+  reply: PagedReply,
+  reads: ReplyReads,
+): Promise<TransactionReply> {
+  try {
+    return await promiseOf(wholeReply(transaction, reply, reads));
+  } catch (failure) {
+    if (!mayWrite(transaction)) throw failure;
+    const message = `the transaction has taken effect in revision ${reply.revision}, but its results could not be read: ${String(failure)}`;
+    throw new CommandRefused({ message, outcome: "unanswered" });
+  }
+}
+
+function* wholeReply(transaction: Transaction, reply: PagedReply, reads: ReplyReads): Routine<TransactionReply> {
   const { revision, succeeded } = reply;
   const replies: OperationReply[] = [];
   for (const [index, operation] of (succeeded ? transaction.success : transaction.failure).entries()) {

@@ -7,14 +7,6 @@ import { ClientBase, type ClientPlace } from "../base/client-base.ts";
 import { Session } from "./session.ts";
 import type { Time } from "../base/time.ts";
 
-/** A replica in the client's own thread. */
-export interface LocalReplica {
-  /** Answers a query from the present state; undefined if there is none that can be trusted. The next call overwrites the answer. */
-  query(query: Uint8Array): Uint8Array | undefined;
-  /** Calls `applied` after each slot, until the returned function is called. It returns whether its client waited for that slot. */
-  follow(applied: () => boolean): () => void;
-}
-
 export interface ConnectionOptions extends ClientPlace {
   /** How the protocol of the cluster is used. */
   readonly access: Access;
@@ -26,21 +18,18 @@ export interface ConnectionOptions extends ClientPlace {
   readonly learner?: number | undefined;
   /** The node that is asked first for reads that accept older answers; any by default. */
   readonly replica?: number | undefined;
-  readonly localReplica?: LocalReplica | undefined;
   /** Changes when the cluster is restored or recovered. Missing if a client cannot outlive its cluster. */
   readonly generation?: (() => number | undefined) | undefined;
 }
 
 export class Connection extends ClientBase<ServiceMessage | StaleRead> {
   readonly session: Session;
-  readonly localReplica: LocalReplica | undefined;
   readonly generation: ConnectionOptions["generation"];
   readonly #access: Access;
   readonly #administrationRefusal: NotPermitted | undefined;
 
   constructor({ access, commandRefusal, administrationRefusal, learner, replica, ...options }: ConnectionOptions) {
     super(options);
-    this.localReplica = options.localReplica;
     this.generation = options.generation;
     this.#access = access;
     this.#administrationRefusal = administrationRefusal;

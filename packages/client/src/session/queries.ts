@@ -6,7 +6,6 @@ import { QueryWriter } from "@synod/machines";
 import { anyAgeMs } from "@synod/protocol/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { QueryOptions, WithAnySignal } from "../base/admission.ts";
-import { isForwarded } from "../base/forwarded.ts";
 import { amountOf } from "../base/numbers.ts";
 import { Intake, type Batch, type ErrorOf, type IntakeRules, type Waiting } from "./intake.ts";
 
@@ -35,8 +34,6 @@ const patientStaleMs = 5000;
 
 export class Queries {
   readonly #linearizable: Intake;
-  /** Linearizable reads for the client's replica. Others must not join them, because only the leader knows when a lease ends. */
-  readonly #forwarded: Intake;
   readonly #stale: Intake;
   readonly #patient: Intake;
   readonly intakes: readonly Intake[];
@@ -48,10 +45,9 @@ export class Queries {
 
   constructor(options: IntakeRules) {
     this.#linearizable = new Intake(QueryWriter, options, this.waiting);
-    this.#forwarded = new Intake(QueryWriter, options, this.waiting);
     this.#stale = new Intake(QueryWriter, options, this.waiting);
     this.#patient = new Intake(QueryWriter, { ...options, mostCalls: patientTogether }, this.waiting);
-    this.#order = [this.#linearizable, this.#forwarded, this.#stale];
+    this.#order = [this.#linearizable, this.#stale];
     this.intakes = [...this.#order, this.#patient];
   }
 
@@ -72,9 +68,8 @@ export class Queries {
     const staleMs = options?.staleMs || Number.isNaN(options?.staleMs) ? amountOf("staleMs", options?.staleMs) : 0;
     const isPatient = options?.isPatient === true;
     if (isPatient) return void this.#patient.submit(encode, decode, resolve, reject, options);
-    const intake = staleMs >= 1 ? this.#stale : isForwarded(options) ? this.#forwarded : this.#linearizable;
-    const batch = intake.submit(encode, decode, resolve, reject, options);
-    if (intake === this.#linearizable) return;
+    if (staleMs < 1) return void this.#linearizable.submit(encode, decode, resolve, reject, options);
+    const batch = this.#stale.submit(encode, decode, resolve, reject, options);
     batch.staleMs = Math.min(batch.staleMs ?? anyAgeMs, Math.floor(staleMs));
   }
 
@@ -94,7 +89,7 @@ export class Queries {
   /** Repeats the queries of a read that still wait, because the replica had no room or time for their answers. */
   askAgain(read: Batch, now: number): void {
     this.isEmpty = false;
-    const intake = read.staleMs === undefined ? this.#linearizable : read.staleMs > 0 ? this.#stale : this.#forwarded;
+    const intake = (read.staleMs ?? 0) > 0 ? this.#stale : this.#linearizable;
     (read.isPatient ? this.#patient : intake).askAgain(read, now);
   }
 

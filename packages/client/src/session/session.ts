@@ -120,7 +120,7 @@ export class Session implements HostedActor<ServiceMessage> {
     decode: (reader: ByteReader) => Answer,
     resolve: (answer: Answer) => void,
     reject: (error: unknown) => void,
-    options?: CallOptions,
+    options?: WithAnySignal<CallOptions>,
   ): void {
     this.#commands.submit(encode, decode, resolve, reject, options);
   }
@@ -308,7 +308,6 @@ export class Session implements HostedActor<ServiceMessage> {
     stamp(batch, ++this.#tickets, now);
     // A replica that must answer gets the read index itself, which saves a round trip.
     if (this.#options.learner !== undefined) batch.staleMs ??= 0;
-    else if (batch.staleMs === 0 && !this.#target.prefersReplica(now)) batch.staleMs = undefined;
     // A repeated read keeps its number, because an answer to an earlier attempt is also recent enough.
     if (batch.sequence === 0) {
       batch.sequence = batch.ticket;
@@ -369,7 +368,6 @@ export class Session implements HostedActor<ServiceMessage> {
     // A replica without a majority leaves strict reads unanswered, but still answers those that accept its age.
     if (ofReplica.some(({ staleMs }) => staleMs === anyAgeMs)) this.#target.replicaIsSilent(now);
     else if (ofReplica.some(({ staleMs }) => staleMs !== 0)) this.#target.replicaUnanswered(now);
-    else if (ofReplica.length > 0) this.#target.replicaIsBehind(now);
     const asksLeader = unanswered.find((each) => !this.#sent.asksReplica(each));
     if (asksLeader !== undefined) this.#target.unanswered(now, asksLeader.learner, asksLeader.timesUnanswered);
   }

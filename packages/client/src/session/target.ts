@@ -38,7 +38,6 @@ export class Target {
   #replicaNode: number;
   readonly #namedReplica: number;
   #returnsAt = 0;
-  #isBehindUntil = 0;
   #isSilentUntil = 0;
   #distrusted: Distrusted | undefined;
   /** The leader that was followed last, and the learners that were silent with it. Redirects lead to the other learners first. */
@@ -108,18 +107,6 @@ export class Target {
   anyAgeReplica(now: number): number {
     const isAsked = this.#onlyLearner === undefined && now >= this.#isSilentUntil;
     return isAsked && this.#reachable.includes(this.#namedReplica) ? this.#namedReplica : this.replica;
-  }
-
-  /** Whether a linearizable read that may go to the replica should go there, and not to the leader. */
-  prefersReplica(now: number): boolean {
-    const node = this.#replicaNode;
-    const leads = node === nodeOf(this.proposer) && node === this.#learnerNode;
-    return node === this.#namedReplica && !leads && now >= this.#isBehindUntil;
-  }
-
-  /** The replica did not answer a linearizable read in time. */
-  replicaIsBehind(now: number): void {
-    this.#isBehindUntil = now + returnMs;
   }
 
   /** The replica did not even answer a read that accepts any age. */

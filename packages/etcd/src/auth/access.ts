@@ -1,23 +1,21 @@
 /** Determines who calls and what that caller may do. */
 import type { X509Certificate } from "node:crypto";
-import { etcdError } from "../errors.ts";
-import { findLogin, newStoredToken, withLogin } from "./stored-logins.ts";
+import { etcdError, GrpcError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
-import type { EtcdStore } from "../store.ts";
-import type { AccountStorage } from "./account-storage.ts";
-import { storageOf } from "./accounts-key.ts";
+import { asked, optionsOf } from "../services/asking.ts";
+import { isRefusal, type ReadOptions, type Store } from "../store.ts";
 import { findUser, type Accounts } from "./accounts.ts";
 import { Caller, type Permission } from "./caller.ts";
-import { GuardedStore } from "./guarded-store.ts";
-import { KnownAccounts, type Change } from "./known-accounts.ts";
+import { accountsOf, KnownAccounts, type Change } from "./known-accounts.ts";
 import { noPasswordUser, Passwords } from "./passwords.ts";
 import { signToken, tokenMs, VerifiedTokens } from "./tokens.ts";
 
 export type { Permission };
 
+/** How often a call is checked and sent again, because the accounts have changed meanwhile. */
+const maxTries = 20;
+
 export interface AccessOptions {
-  /** By default, the place of the accounts in the given store. */
-  readonly storage?: AccountStorage;
   /** Returns the permission in a client's certificate; by default, every certificate allows everything. */
   readonly permissionOf?: ((certificate: X509Certificate) => Permission) | undefined;
   /** Tokens are valid only in the cluster with this id. */
@@ -28,42 +26,37 @@ export interface AccessOptions {
 
 export class Access {
   readonly passwords: Passwords;
-  readonly #store: EtcdStore;
+  readonly #closing = new AbortController();
   readonly #known: KnownAccounts;
   readonly #permissionOf: (certificate: X509Certificate) => Permission;
   readonly #clusterId: bigint;
   readonly #tokens: VerifiedTokens;
   readonly #certificatesNameUsers: boolean;
 
-  constructor(store: EtcdStore, options: AccessOptions = {}) {
-    const { storage, permissionOf, clusterId = 0n, maxPasswordChecks, certificatesNameUsers = true } = options;
+  constructor(store: Store, options: AccessOptions = {}) {
+    const { permissionOf, clusterId = 0n, maxPasswordChecks, certificatesNameUsers = true } = options;
     this.#certificatesNameUsers = certificatesNameUsers;
     this.passwords = new Passwords(maxPasswordChecks);
-    this.#store = store;
-    this.#known = new KnownAccounts(storage ?? storageOf(store));
+    this.#known = new KnownAccounts(store);
     this.#permissionOf = permissionOf ?? (() => "administer");
     this.#clusterId = clusterId;
     this.#tokens = new VerifiedTokens(clusterId);
+    void this.#known.follow(this.#closing.signal);
   }
 
   close(): void {
-    this.#known.close();
+    this.#closing.abort();
     this.passwords.close();
   }
 
-  /** Resolves when the accounts are known. Rejects if they are unreadable. */
-  async ready(): Promise<void> {
-    await this.#known.ready();
+  /** The accounts as this node knows them. Rejects if they are unreadable. */
+  async known(): Promise<Accounts> {
+    return accountsOf(this.#known.present ?? (await this.#known.reread()));
   }
 
   /** False as long as this node does not know it. */
   get hasLoginsOff(): boolean {
-    return this.#known.isReady && !this.accounts.isEnabled;
-  }
-
-  /** The accounts as this node knows them, after `ready`. */
-  get accounts(): Accounts {
-    return this.#known.accounts;
+    return this.#known.present?.accounts?.isEnabled === false;
   }
 
   /** The accounts with all changes that any node has acknowledged. */
@@ -81,9 +74,9 @@ export class Access {
     return this.#known.change(change);
   }
 
-  /** Determines what the caller may do. Rejects with etcd's error for an invalid token. */
+  /** What the caller may do as far as this node knows, for calls that need no majority. Rejects with etcd's error for an invalid token. */
   async of(call: Call): Promise<Caller> {
-    const known = this.#knownCaller(await this.#known.ready(), call);
+    const known = this.#knownCaller(await this.known(), call);
     return known ?? this.callerIn(await this.refresh(), call);
   }
 
@@ -95,21 +88,51 @@ export class Access {
   }
 
   /**
-   * Rejects unless both the user and the certificate of the caller allow changes of the cluster and reading all data.
+   * Checks a call of the store against the accounts of the slot in which it runs. The check uses this node's copy, and the store
+   * refuses the call if that was outdated. Then both are repeated.
+   *
+   * @param check throws if the caller lacks a permission
    */
-  async requireAdministration(call: Call): Promise<void> {
-    const caller = await this.of(call);
-    caller.requireAdministrator();
-    caller.requireCertificate("administer");
+  async run<Answer>(
+    call: Call,
+    check: (caller: Caller) => void,
+    use: (store: Store, caller: Caller) => Promise<Answer>,
+    options?: ReadOptions,
+  ): Promise<Answer> {
+    let copy = this.#known.present ?? (await this.#known.reread());
+    for (let tries = 1; ; tries++) {
+      try {
+        const accounts = accountsOf(copy);
+        let caller: Caller;
+        try {
+          check((caller = this.callerIn(accounts, call)));
+        } catch (refusal) {
+          // Newer accounts may allow the call. Clients use a new token at once on all nodes, also for serializable reads.
+          const isOfToken = refusal instanceof GrpcError && refusal.reason === "invalidAuthToken";
+          await copy.store.status(isOfToken ? optionsOf(call) : options);
+          throw refusal;
+        }
+        return await use(copy.store, caller);
+      } catch (failure) {
+        if (!isRefusal(failure, "accountsChanged") || tries === maxTries) throw failure;
+      }
+      const { present = copy } = this.#known;
+      copy = present === copy ? await this.#known.reread() : present;
+    }
   }
 
-  /**
-   * The store with the permissions of the caller. Usually the accounts are already known, and the result is available
-   * immediately. @throws GrpcError
-   */
-  storeFor(call: Call, store = this.#store): EtcdStore | Promise<EtcdStore> {
-    const known = this.#known.isReady ? this.#knownCaller(this.accounts, call) : undefined;
-    return known === undefined ? this.of(call).then((caller) => storeOf(caller, store)) : storeOf(known, store);
+  /** Checks a call against the newest accounts, before work that is no single call of the store. Rejects with a GrpcError. */
+  async confirm(call: Call, check: (caller: Caller) => void): Promise<void> {
+    const options = optionsOf(call);
+    await asked(this.run(call, check, (store) => store.status(options), options));
+  }
+
+  /** Rejects unless both the user and the certificate of the caller allow changes of the cluster and reading all data. */
+  requireAdministration(call: Call): Promise<void> {
+    return this.confirm(call, (caller) => {
+      caller.requireAdministrator();
+      caller.requireCertificate("administer");
+    });
   }
 
   /** Creates a token for a user with this password. */
@@ -119,20 +142,12 @@ export class Access {
       const checked = hashOf(accounts, name);
       if (!(await this.passwords.matches(password, checked))) throw etcdError("authFailed");
       const until = Date.now() + tokenMs;
+      // Accounts from an earlier store get their secret with the first write.
+      if (accounts.secret === undefined) await this.change((same) => same);
+      accounts = await this.refresh();
+      const token = signToken(accounts, this.#clusterId, { user: name, revision: accounts.revision, until });
       // The password may have changed during the check. Then the new one is checked.
-      const isChecked = (now: Accounts): boolean => hashOf(now, name) === checked;
-      if (this.#known.isInKey) {
-        const token = newStoredToken();
-        await this.change((now) => (isChecked(now) ? withLogin(now, token, name, until) : now));
-        accounts = this.accounts;
-        if (findLogin(accounts, token) !== undefined) return token;
-      } else {
-        // Accounts from an earlier store get their secret with the first write.
-        if (accounts.secret === undefined) await this.change((same) => same);
-        accounts = await this.refresh();
-        const token = signToken(accounts, this.#clusterId, { user: name, revision: accounts.revision, until });
-        if (isChecked(accounts) && token !== undefined) return token;
-      }
+      if (hashOf(accounts, name) === checked && token !== undefined) return token;
     }
   }
 
@@ -148,16 +163,10 @@ export class Access {
     if (token === undefined)
       return new Caller(accounts, this.#certificatesNameUsers ? commonName : undefined, permission);
     const claims = this.#tokens.claimsOf(accounts, token);
-    if (claims !== undefined && claims.revision > accounts.revision) return undefined;
-    const login = claims ?? findLogin(accounts, token);
-    if (login === undefined) return undefined;
-    if (login.until <= Date.now()) throw etcdError("invalidAuthToken");
-    return new Caller(accounts, login.user, permission);
+    if (claims === undefined || claims.revision > accounts.revision) return undefined;
+    if (claims.until <= Date.now()) throw etcdError("invalidAuthToken");
+    return new Caller(accounts, claims.user, permission);
   }
-}
-
-function storeOf(caller: Caller, store: EtcdStore): EtcdStore {
-  return caller.isUnrestricted ? store : new GuardedStore(store, caller);
 }
 
 /** The hash of the password of a user. @throws GrpcError if the user cannot log in */

@@ -34,7 +34,6 @@ function isAccounts(value: unknown): value is Accounts {
     revision: number,
     users: byName(fields({ password: optional(text), roles: listOf(text), since: optional(number) })),
     roles: byName(listOf(fields({ type: text, key: text, end: text }))),
-    logins: listOf(fields({ user: text, sha256: text, until: number })),
     secret: optional(text),
   })(value);
 }

@@ -20,27 +20,17 @@ export interface Grant {
   readonly end: string;
 }
 
-/** A login to accounts under a key. Other logins are not stored. */
-export interface StoredLogin {
-  readonly user: string;
-  /** The hash of the token, so that reading the accounts does not reveal tokens. */
-  readonly sha256: string;
-  /** When the token expires, in milliseconds since 1970. */
-  readonly until: number;
-}
-
 export interface Accounts {
   readonly isEnabled: boolean;
   /** Grows with each change. */
   readonly revision: number;
   readonly users: Readonly<Record<string, User>>;
   readonly roles: Readonly<Record<string, readonly Grant[]>>;
-  readonly logins: readonly StoredLogin[];
   /** The key that signs tokens. It is replaced whenever logins are turned on. */
   readonly secret?: string | undefined;
 }
 
-export const noAccounts: Accounts = { isEnabled: false, revision: 1, users: {}, roles: {}, logins: [] };
+export const noAccounts: Accounts = { isEnabled: false, revision: 1, users: {}, roles: {} };
 
 /** The user that may do everything, and its role. */
 export const root = "root";
@@ -53,7 +43,7 @@ export function enable(accounts: Accounts): Accounts {
 }
 
 export function disable(accounts: Accounts): Accounts {
-  return accounts.isEnabled ? next(accounts, { isEnabled: false, logins: [], secret: undefined }) : accounts;
+  return accounts.isEnabled ? next(accounts, { isEnabled: false, secret: undefined }) : accounts;
 }
 
 /** Adds users and roles from another cluster. Existing ones are not changed. */
@@ -79,17 +69,16 @@ export function addUser(accounts: Accounts, name: string, password: string | und
 export function deleteUser(accounts: Accounts, name: string): Accounts {
   if (accounts.isEnabled && name === root) throw etcdError("invalidAuthManagement");
   userOf(accounts, name);
-  return next(accounts, { users: without(accounts.users, name), logins: withoutLogins(accounts, name) });
+  return next(accounts, { users: without(accounts.users, name) });
 }
 
 export function changePassword(accounts: Accounts, name: string, password: string): Accounts {
   const user = userOf(accounts, name);
-  const changed = withUser(accounts, name, {
+  return withUser(accounts, name, {
     ...user,
     password: user.password === undefined ? undefined : password,
     since: accounts.revision + 1,
   });
-  return { ...changed, logins: withoutLogins(accounts, name) };
 }
 
 export function grantRole(accounts: Accounts, name: string, role: string): Accounts {
@@ -166,10 +155,6 @@ function withUser(accounts: Accounts, name: string, user: User): Accounts {
 
 function without<Value>(all: Readonly<Record<string, Value>>, name: string): Record<string, Value> {
   return Object.fromEntries(Object.entries(all).filter(([each]) => each !== name));
-}
-
-function withoutLogins({ logins }: Accounts, name: string): readonly StoredLogin[] {
-  return logins.filter(({ user }) => user !== name);
 }
 
 function isSame(one: Omit<Grant, "type">, other: Omit<Grant, "type">): boolean {

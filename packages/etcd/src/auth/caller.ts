@@ -62,6 +62,7 @@ export class Caller {
   }
 
   requireRead({ key, end }: KeyRange): void {
+    if (this.isRoot) return;
     if (!mayUse(this.#accounts, this.requireUser(), "READ", key, end)) throw etcdError("permissionDenied");
   }
 
@@ -72,6 +73,7 @@ export class Caller {
 
   /** Checks all operations of a transaction, because either of its lists may run. */
   requireTransaction({ compare, success, failure }: Transaction): void {
+    if (this.isUnrestricted) return;
     for (const range of compare) this.requireRead(range);
     for (const operation of [...success, ...failure]) this.#requireOperation(operation);
   }

@@ -1,90 +1,108 @@
-/** The store with the permissions of one user: each call is checked before it is made. */
-import { StoreError } from "@synod/client";
+/** The store with the permissions of one caller. Each call is checked against the accounts of the slot in which it runs. */
 import { callEach } from "../call-each.ts";
-import type { CallOptions, EtcdStore, Operation, Transaction } from "../store.ts";
+import type { Call } from "../server/method.ts";
+import { isRefusal, type ReadOptions, type Store, type StoreCallOptions } from "../store.ts";
+import type { KeyRange, LeaseRecord, Operation, RangeReply, RangeRequest } from "../store.ts";
+import type { Transaction, TransactionReply } from "../store.ts";
+import type { Access } from "./access.ts";
 import type { Caller } from "./caller.ts";
 
-type Given<Name extends keyof EtcdStore> = Parameters<EtcdStore[Name]>;
-type Answer<Name extends keyof EtcdStore> = ReturnType<EtcdStore[Name]>;
+export class GuardedStore {
+  readonly #access: Access;
+  readonly #call: Call;
 
-export class GuardedStore implements EtcdStore {
-  readonly #store: EtcdStore;
-  readonly #caller: Caller;
-
-  constructor(store: EtcdStore, caller: Caller) {
-    this.#store = store;
-    this.#caller = caller;
+  constructor(access: Access, call: Call) {
+    this.#access = access;
+    this.#call = call;
   }
 
-  async range(...[request, options]: Given<"range">): Answer<"range"> {
-    this.#caller.requireRead(request);
-    return this.#store.range(request, options);
+  range(request: RangeRequest, options?: ReadOptions): Promise<RangeReply> {
+    return this.reading(request, (store) => store.range(request, options), options);
   }
 
-  async transact(...[transaction, options]: Given<"transact">): Answer<"transact"> {
-    this.#caller.requireTransaction(transaction);
-    // A lease deletes its keys when it ends, so the user needs permission for all keys that it already has.
-    for (const lease of new Set(leasesIn(transaction))) await this.#requireLease(lease, options);
-    return this.#store.transact(transaction, options);
+  /** Runs a function that reads these keys. */
+  reading<Answer>(range: KeyRange, read: (store: Store) => Promise<Answer>, options?: ReadOptions): Promise<Answer> {
+    return this.#access.run(this.#call, (caller) => caller.requireRead(range), read, options);
   }
 
-  async compact(...[revision, options]: Given<"compact">): Answer<"compact"> {
-    this.#caller.requireAdministrator();
-    return this.#store.compact(revision, options);
+  transact(transaction: Transaction, options?: ReadOptions): Promise<TransactionReply> {
+    return this.#withLeases(
+      (caller) => caller.requireTransaction(transaction),
+      () => new Set(leasesIn(transaction)),
+      (store) => store.transact(transaction, options),
+      options,
+    );
   }
 
-  async grantLease(...given: Given<"grantLease">): Answer<"grantLease"> {
-    this.#caller.requireLeases();
-    return this.#store.grantLease(...given);
+  compact(revision: number, options?: StoreCallOptions): Promise<number> {
+    const check = (caller: Caller): void => caller.requireAdministrator();
+    return this.#access.run(this.#call, check, (store) => store.compact(revision, options), options);
   }
 
-  async revokeLease(...[id, options]: Given<"revokeLease">): Answer<"revokeLease"> {
-    await this.#requireLease(id, options);
-    return this.#store.revokeLease(id, options);
+  grantLease(id: bigint, ttlSeconds: number, options?: StoreCallOptions): Promise<LeaseRecord> {
+    return this.#access.run(this.#call, requireLeases, (store) => store.grantLease(id, ttlSeconds, options), options);
   }
 
-  async renewLease(...[id, options]: Given<"renewLease">): Answer<"renewLease"> {
-    await this.#requireLease(id, options);
-    return this.#store.renewLease(id, options);
+  revokeLease(id: bigint, options?: StoreCallOptions): Promise<number> {
+    const revoke = (store: Store) => store.revokeLease(id, options);
+    return this.#withLeases(requireLeases, () => [id], revoke, options);
   }
 
-  async lease(...[id, options]: Given<"lease">): Answer<"lease"> {
-    this.#caller.requireUser();
-    const lease = await this.#store.lease(id, options);
-    for (const key of lease.keys) this.#caller.requireRead({ key });
-    return lease;
+  renewLease(id: bigint, options?: StoreCallOptions): Promise<LeaseRecord> {
+    const renew = (store: Store) => store.renewLease(id, options);
+    return this.#withLeases(requireLeases, () => [id], renew, options);
   }
 
-  async leases(...[options]: Given<"leases">): Answer<"leases"> {
-    this.#caller.requireUser();
-    const leases = await this.#store.leases(options);
-    if (this.#caller.isRoot) return leases;
-    await callEach(leases, async (id) => {
-      for (const key of await this.#keysOf(id, options)) this.#caller.requireRead({ key });
-    });
-    return leases;
+  lease(id: bigint, withKeys: boolean, options?: ReadOptions): Promise<LeaseRecord> {
+    const read = async (store: Store, caller: Caller) => {
+      const lease = await store.lease(id, withKeys, options);
+      for (const key of lease.keys) caller.requireRead({ key });
+      return lease;
+    };
+    return this.#access.run(this.#call, requireUser, read, options);
   }
 
-  changes(...[options]: Given<"changes">): Answer<"changes"> {
-    this.#caller.requireRead(options);
-    return this.#store.changes(options);
+  leases(options?: ReadOptions): Promise<readonly bigint[]> {
+    const read = async (store: Store, caller: Caller) => {
+      const leases = await store.leases(options);
+      await callEach(caller.isRoot ? [] : leases, async (id) => {
+        for (const key of await keysOf(store, id, options)) caller.requireRead({ key });
+      });
+      return leases;
+    };
+    return this.#access.run(this.#call, requireUser, read, options);
   }
 
-  /** The keys of a lease are deleted with it, so changing a lease needs permission to write these keys. */
-  async #requireLease(id: bigint, options: CallOptions | undefined): Promise<void> {
-    this.#caller.requireLeases();
-    if (this.#caller.isRoot) return;
-    for (const key of await this.#keysOf(id, options)) this.#caller.requireWrite({ key });
+  /** The keys of a lease are deleted with it, so using a lease needs the permission to write all its keys. */
+  #withLeases<Answer>(
+    check: (caller: Caller) => void,
+    leases: () => Iterable<bigint>,
+    use: (store: Store) => Promise<Answer>,
+    options: ReadOptions | undefined,
+  ): Promise<Answer> {
+    const checkKeys = async (store: Store, caller: Caller): Promise<Answer> => {
+      for (const id of leases()) for (const key of await keysOf(store, id, options)) caller.requireWrite({ key });
+      return use(store);
+    };
+    return this.#access.run(
+      this.#call,
+      check,
+      (store, caller) => (caller.isRoot ? use(store) : checkKeys(store, caller)),
+      options,
+    );
   }
+}
 
-  /** A lease that does not exist has no keys. The call itself reports that it is missing, if that matters. */
-  async #keysOf(id: bigint, options: CallOptions | undefined): Promise<readonly Uint8Array[]> {
-    try {
-      return (await this.#store.lease(id, { ...options, keys: true })).keys;
-    } catch (failure) {
-      if (failure instanceof StoreError && failure.reason === "noLease") return [];
-      throw failure;
-    }
+const requireLeases = (caller: Caller): void => caller.requireLeases();
+const requireUser = (caller: Caller): void => void caller.requireUser();
+
+/** A lease that does not exist has no keys. The call itself reports that it is missing, if that matters. */
+async function keysOf(store: Store, id: bigint, options: ReadOptions | undefined): Promise<readonly Uint8Array[]> {
+  try {
+    return (await store.lease(id, true, options)).keys;
+  } catch (failure) {
+    if (isRefusal(failure, "noLease")) return [];
+    throw failure;
   }
 }
 

@@ -1,11 +1,15 @@
-/** A node's copy of the accounts, which follows their changes. So most calls are checked without reading the store. */
+/** A server's copy of the accounts, which follows their changes. So a call is checked without reading them first. */
+import { NotPermitted } from "@synod/client";
+import { setTimeout } from "node:timers/promises";
 import { codes, etcdError, GrpcError } from "../errors.ts";
-import { asked } from "../services/asking.ts";
-import type { AccountStorage, ReadAccounts, StoredAccounts } from "./account-storage.ts";
+import { throwGrpcError } from "../services/asking.ts";
+import type { ReadAccounts, ReadOptions, Store } from "../store.ts";
 import { decodeAccounts, encodeAccounts } from "./accounts-format.ts";
 import { noAccounts, type Accounts } from "./accounts.ts";
 import { withSecret } from "./tokens.ts";
 
+/** The pause after the accounts could not be read, in milliseconds. */
+const retryMs = 1000;
 /** How often a write is repeated because another node wrote at the same time. */
 const maxTries = 20;
 const maxWaitingChanges = 10_000;
@@ -20,65 +24,65 @@ interface WaitingChange {
   readonly reject: (failure: unknown) => void;
 }
 
+/** The accounts of one version. */
+export interface AccountsCopy {
+  readonly version: number;
+  /** Undefined if they are unreadable. */
+  readonly accounts: Accounts | undefined;
+  /** Its calls run only while the accounts have this version. */
+  readonly store: Store;
+}
+
 export class KnownAccounts {
-  readonly #storage: AccountStorage;
-  readonly #closing = new AbortController();
-  /** The newest that this node has read or written. */
-  #stored: StoredAccounts | undefined;
-  /** Undefined if they are unknown or unreadable. */
-  #accounts: Accounts | undefined;
-  /** Whether the store has lost the accounts, so that this copy must be written back. */
-  #isLost = false;
-  #ready: Promise<void> | undefined;
+  readonly #store: Store;
+  /** The newest that this server has read or written. */
+  #copy: AccountsCopy | undefined;
   #isFollowing = false;
+  #reading: Promise<AccountsCopy> | undefined;
   readonly #waiting: WaitingChange[] = [];
   #isWriting = false;
 
-  constructor(storage: AccountStorage) {
-    this.#storage = storage;
+  constructor(store: Store) {
+    this.#store = store;
   }
 
-  close(): void {
-    this.#closing.abort();
+  /** Undefined unless the copy follows the store and is readable. An operator may just have replaced unreadable accounts. */
+  get present(): AccountsCopy | undefined {
+    return this.#isFollowing && this.#copy?.accounts !== undefined ? this.#copy : undefined;
   }
 
-  /** Whether `accounts` can be used without waiting for `ready`. */
-  get isReady(): boolean {
-    return this.#isFollowing && this.#accounts !== undefined;
-  }
-
-  get isInKey(): boolean {
-    return this.#storage.isInKey;
-  }
-
-  /** @throws GrpcError if they are unreadable */
-  get accounts(): Accounts {
-    if (this.#accounts !== undefined) return this.#accounts;
-    throw new GrpcError(
-      codes.failedPrecondition,
-      "synod: the stored users and roles cannot be read, so all calls are refused: restore a backup, or run synod reset-accounts with a certificate that may administer",
-    );
-  }
-
-  /** Resolves when this node follows the accounts. */
-  async ready(): Promise<Accounts> {
-    await (this.#ready ??= this.#start());
-    // An operator may have just replaced unreadable accounts.
-    return this.#accounts ?? this.refresh();
+  /** The accounts of this node's replica. Calls at the same time share the read. */
+  reread(): Promise<AccountsCopy> {
+    return (this.#reading ??= this.#read({ consistency: "serializable" }).finally(() => (this.#reading = undefined)));
   }
 
   /** The accounts with all changes that any node has acknowledged. */
   async refresh(): Promise<Accounts> {
-    await this.#read();
-    return this.accounts;
+    return accountsOf(await this.#read());
   }
 
   /** Like `refresh`, with the revision that the store had at the same moment. */
   async withRevision(): Promise<{ readonly accounts: Accounts; readonly revision: number }> {
-    const { bytes, revision } = await this.#read();
-    // This node's copy may already be newer. It counts only if the stored accounts are lost or unreadable.
-    const read = bytes === undefined && !this.isInKey ? noAccounts : bytes && decodeAccounts(bytes);
-    return { accounts: read ?? this.accounts, revision };
+    const read = await this.#store.accounts().catch(explained);
+    return { accounts: accountsOf(this.#copyOf(read)), revision: read.revision };
+  }
+
+  /** Follows the store until the signal fires. It begins without a caller, who might come only when the majority is lost. */
+  async follow(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      try {
+        await this.reread();
+        this.#isFollowing = true;
+        for (;;) {
+          const newer = await this.#store.accountsAfter(this.#copy?.version ?? 0, signal);
+          if (newer !== undefined) this.#take(newer);
+        }
+      } catch {
+        // Meanwhile each caller reads the accounts, and gets the error if that fails, too.
+        this.#isFollowing = false;
+      }
+      await setTimeout(retryMs, undefined, { ref: false });
+    }
   }
 
   /**
@@ -119,11 +123,9 @@ export class KnownAccounts {
   /** Resolves with the errors of the changes that were refused. */
   async #write(group: readonly WaitingChange[]): Promise<ReadonlyMap<WaitingChange, unknown>> {
     for (let tries = 0; tries < maxTries; tries++) {
-      const read = await this.#read();
-      // The follower may have taken newer accounts meanwhile.
-      const seen = this.#stored ?? read;
+      const seen = await this.#read();
       const refusals = new Map<WaitingChange, unknown>();
-      let changed = this.accounts;
+      let changed = accountsOf(seen);
       for (const each of group) {
         try {
           changed = each.change(changed);
@@ -131,54 +133,51 @@ export class KnownAccounts {
           refusals.set(each, refusal);
         }
       }
-      if (!this.isInKey) changed = withSecret(changed);
-      if (changed === this.accounts && !this.#isLost) return refusals;
-      const written = await asked(this.#storage.write(seen, encodeAccounts(changed)));
-      if (written === undefined) continue;
-      this.#take(written);
+      changed = withSecret(changed);
+      if (changed === seen.accounts) return refusals;
+      const bytes = encodeAccounts(changed);
+      const { isWritten, version } = await this.#store.writeAccounts(seen.version, bytes).catch(explained);
+      if (!isWritten) continue;
+      this.#take({ version, bytes });
       return refusals;
     }
     throw etcdError("tooManyRequests");
   }
 
-  async #read(): Promise<ReadAccounts> {
-    const stored = await asked(this.#storage.read());
-    this.#take(stored);
-    return stored;
+  async #read(options?: ReadOptions): Promise<AccountsCopy> {
+    const before = this.#copy;
+    const read = await this.#store.accounts(options).catch(explained);
+    // A later read has a lower version only if the cluster was restored to a time without accounts.
+    if (this.#copy === before && read.version !== before?.version) this.#copy = undefined;
+    return this.#take(read);
   }
 
-  async #start(): Promise<void> {
-    try {
-      const stored = await this.#read();
-      this.#isFollowing = true;
-      void this.#follow(stored);
-    } catch (failure) {
-      this.#ready = undefined;
-      throw failure;
-    }
+  #take(stored: Stored): AccountsCopy {
+    if (this.#copy === undefined || stored.version > this.#copy.version) this.#copy = this.#copyOf(stored);
+    return this.#copy;
   }
 
-  async #follow(first: StoredAccounts): Promise<void> {
-    try {
-      if (this.#isLost) await this.change((same) => same);
-      for await (const stored of this.#storage.follow(first, this.#closing.signal)) {
-        this.#take(stored);
-        if (this.#isLost) await this.change((same) => same);
-      }
-    } catch {
-      // The next caller reads the accounts again, and gets the error if that fails, too.
-    }
-    this.#isFollowing = false;
-    this.#ready = undefined;
+  /** Only accounts that were never written are missing. Empty bytes are unreadable. */
+  #copyOf({ version, bytes }: Stored): AccountsCopy {
+    const accounts = version === 0 ? noAccounts : decodeAccounts(bytes);
+    return { version, accounts, store: this.#store.ifAccounts(version) };
   }
+}
 
-  #take(stored: StoredAccounts): void {
-    const before = this.#stored;
-    if (before !== undefined && stored.version <= before.version) return;
-    this.#stored = stored;
-    const accounts = stored.bytes && decodeAccounts(stored.bytes);
-    // Any client that may write can delete or overwrite the key. That must not turn logins off.
-    this.#isLost = accounts === undefined && this.isInKey && this.#accounts?.isEnabled === true;
-    if (!this.#isLost) this.#accounts = stored.bytes === undefined ? noAccounts : accounts;
-  }
+type Stored = Omit<ReadAccounts, "revision">;
+
+/** @throws GrpcError if they are unreadable */
+export function accountsOf({ accounts }: AccountsCopy): Accounts {
+  if (accounts !== undefined) return accounts;
+  throw new GrpcError(
+    codes.failedPrecondition,
+    "synod: the stored users and roles cannot be read, so all calls are refused: restore a backup, or run synod reset-accounts with a certificate that may administer",
+  );
+}
+
+/** etcd's "permission denied" would blame the etcd client, whose permissions do not matter here. */
+export function explained(failure: unknown): never {
+  if (!(failure instanceof NotPermitted)) throwGrpcError(failure);
+  const text = "synod: users and roles can be read only with a certificate of the cluster that may administer";
+  throw new GrpcError(codes.permissionDenied, text);
 }

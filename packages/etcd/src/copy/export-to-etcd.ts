@@ -1,10 +1,10 @@
 /** Copies a store into a running etcd. */
 import { randomBytes } from "node:crypto";
-import { Access } from "../auth/access.ts";
 import type { Accounts } from "../auth/accounts.ts";
+import { KnownAccounts } from "../auth/known-accounts.ts";
 import type { EtcdConnection } from "../remote/connection.ts";
-import { leaseOf, leasesOf, pagesOf, readable } from "../snapshot/read-store.ts";
-import type { CallOptions, EtcdStore, KeyRecord } from "../store.ts";
+import { leaseOf, leasesOf, pagesOf } from "../snapshot/read-store.ts";
+import { storeOf, type CallOptions, type EtcdStore, type KeyRecord } from "../store.ts";
 import { copy } from "./copy.ts";
 import { addAccounts, etcdKeys, etcdLeases } from "./etcd-target.ts";
 import { RenewedLeases } from "./renewed-leases.ts";
@@ -19,13 +19,7 @@ export interface Exported {
 
 /** The users and roles of etcd's clients. */
 export async function storedAccounts(store: EtcdStore): Promise<Accounts> {
-  const access = new Access(store);
-  try {
-    await access.ready();
-    return access.accounts;
-  } finally {
-    access.close();
-  }
+  return new KnownAccounts(storeOf(store)).refresh();
 }
 
 /**
@@ -38,11 +32,11 @@ export async function exportToEtcd(
   tell: (copied: number) => void = () => undefined,
   options?: CallOptions,
 ): Promise<Exported> {
-  const leases = await leasesOf(store, await store.leases(options), options);
+  const leases = await leasesOf(storeOf(store), await store.leases(options), options);
   const source = {
     leases,
     records: recordsOf(store, options),
-    leaseOf: (id: bigint) => leaseOf(store, id, options),
+    leaseOf: (id: bigint) => leaseOf(storeOf(store), id, options),
   };
   using copies = new RenewedLeases(etcdLeases(etcd));
   const keys = await copy(source, { ...etcdKeys(etcd), leases: copies }, tell);
@@ -53,5 +47,5 @@ export async function exportToEtcd(
 }
 
 async function* recordsOf(store: EtcdStore, options?: CallOptions): AsyncGenerator<KeyRecord, void> {
-  for await (const { records } of pagesOf(readable(store), options)) yield* records;
+  for await (const { records } of pagesOf(store, options)) yield* records;
 }

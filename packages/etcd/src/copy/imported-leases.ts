@@ -1,7 +1,7 @@
 /** The copies of etcd's leases in a store. None may expire, because that would take a revision that belongs to a change of etcd. */
 import { callEach } from "../call-each.ts";
-import { refusalOf, type Lease } from "../snapshot/read-store.ts";
-import type { CallOptions, EtcdStore } from "../store.ts";
+import type { Lease } from "../snapshot/read-store.ts";
+import { isRefusal, type CallOptions, type EtcdStore } from "../store.ts";
 import { ImportRefused } from "./import-refused.ts";
 import { hexOf, RenewedLeases } from "./renewed-leases.ts";
 
@@ -58,7 +58,7 @@ async function unless<Answer>(
   try {
     return await answer;
   } catch (failure) {
-    if (refusalOf(failure) !== refusal) throw failure;
+    if (!isRefusal(failure, refusal)) throw failure;
     return undefined;
   }
 }

@@ -4,13 +4,13 @@ import { internalsOf, type StoreInternals } from "@synod/client/internal";
 import { randomUUID } from "node:crypto";
 import { open, type FileHandle } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import { Access } from "../auth/access.ts";
+import { KnownAccounts } from "../auth/known-accounts.ts";
 import { merge, type Accounts, type User } from "../auth/accounts.ts";
 import { requireAllWrites } from "../data-folder/require-all-writes.ts";
 import { verifyChecksum } from "../snapshot/checksum.ts";
 import { EtcdSnapshot } from "../snapshot/read-snapshot.ts";
-import { endedLease, pagesOf, readable, refusalOf } from "../snapshot/read-store.ts";
-import type { CallOptions, EtcdStore, KeyChange } from "../store.ts";
+import { endedLease, pagesOf } from "../snapshot/read-store.ts";
+import { isRefusal, storeOf, type CallOptions, type EtcdStore, type KeyChange } from "../store.ts";
 import { contentsOf, keyOf, nameOf, planOf, type Contents, type Plan, type Position } from "./import-plan.ts";
 import { ImportRefused } from "./import-refused.ts";
 import { ImportedLeases } from "./imported-leases.ts";
@@ -53,10 +53,8 @@ export class Importer implements Disposable {
   #hasOtherWriters = false;
 
   constructor(store: EtcdStore, { onNotice = () => undefined, ...options }: ImportOptions = {}) {
-    const internals = internalsOf(store);
-    if (internals === undefined) throw new TypeError("an import needs the client of a cluster, not a wrapper of it");
     this.#store = store;
-    this.#internals = internals;
+    this.#internals = internalsOf(store);
     this.#options = { deadlineMs: defaultDeadlineMs, ...options };
     this.#notice = onNotice;
     this.leases = new ImportedLeases(store, this.#options);
@@ -92,7 +90,7 @@ export class Importer implements Disposable {
       throw new ImportRefused(`${sizes}: raise the quota`);
     }
     const isKnownEtcd = last?.source === this.#position.source;
-    let plan = await planOf(contents, pagesOf(readable(this.#store), this.#options), last, isKnownEtcd);
+    let plan = await planOf(contents, pagesOf(this.#store, this.#options), last, isKnownEtcd);
     if (!plan.isSameEtcd) {
       await this.leases.requireNoCollision(leases, (id, key) => histories.get(nameOf(key))?.lease === id);
     }
@@ -104,7 +102,7 @@ export class Importer implements Disposable {
     await this.leases.add(Array.from(usedLeases, endedLease));
     // A lease that expired before its first renewal has deleted keys that the plan counts as copied.
     if (plan.continues && (await this.#status()).revision !== revisionBefore) {
-      plan = await planOf(contents, pagesOf(readable(this.#store), this.#options), last, plan.isSameEtcd);
+      plan = await planOf(contents, pagesOf(this.#store, this.#options), last, plan.isSameEtcd);
       if (!plan.continues) await this.#begin(plan, last);
     }
     const counted = new Counted(contents, this.through);
@@ -162,15 +160,10 @@ export class Importer implements Disposable {
   }
 
   async #addAccounts(accounts: Accounts): Promise<void> {
-    const access = new Access(this.#store);
-    try {
-      await access.ready();
-      const differing = differencesOf(access.accounts, accounts);
-      if (differing.length > 0) this.#notice(keptAccounts(differing));
-      await access.change((there) => merge(there, accounts));
-    } finally {
-      access.close();
-    }
+    const known = new KnownAccounts(storeOf(this.#store));
+    const differing = differencesOf(await known.refresh(), accounts);
+    if (differing.length > 0) this.#notice(keptAccounts(differing));
+    await known.change((there) => merge(there, accounts));
   }
 
   /** The changes that make the store equal to the snapshot. */
@@ -219,7 +212,7 @@ export class Importer implements Disposable {
     try {
       await this.#store.compact(revision, this.#options);
     } catch (failure) {
-      if (refusalOf(failure) !== "compacted") throw failure;
+      if (!isRefusal(failure, "compacted")) throw failure;
     }
   }
 }
@@ -264,7 +257,7 @@ function deletionOf(name: string, modRevision: number): KeyChange {
 }
 
 function explained(failure: unknown, [first]: readonly KeyChange[]): unknown {
-  if (refusalOf(failure) === "noSpace") {
+  if (isRefusal(failure, "noSpace")) {
     const advice = "raise the quota or delete keys, and then run the import again to continue";
     return new ImportRefused(`the cluster has reached its quota: ${advice}`, { cause: failure });
   }

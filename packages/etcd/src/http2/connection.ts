@@ -26,7 +26,8 @@ import { Output } from "./output.ts";
 import { areValidTrailers, checkRequest } from "./request-rules.ts";
 import { RequestWindows, streamWindowBytes } from "./request-windows.ts";
 import { Http2Stream, type StreamConnection } from "./stream.ts";
-import { largeTransferBytes, paceReads, largeWrites } from "../transfers.ts";
+import { scheduler } from "../scheduler.ts";
+import { largeTransferBytes, paceReads } from "../transfers.ts";
 import { uint32At } from "../uint32.ts";
 import { unpooled } from "../unpooled.ts";
 
@@ -223,8 +224,8 @@ export class Http2Connection implements StreamConnection {
   }
 
   readonly #flushSoon = (): void => {
-    if (this.#output.sizeBytes < largeTransferBytes || largeWrites.admitsAtOnce()) this.#flush();
-    else void largeWrites.wait().then(this.#flush);
+    if (this.#output.sizeBytes < largeTransferBytes || scheduler.admits("sending")) this.#flush();
+    else void scheduler.wait("sending").then(this.#flush);
   };
 
   readonly #flush = (): void => {

@@ -1,6 +1,6 @@
 /** Writes messages with the writer of protobufjs. */
 import protobuf, { type Long, type Writer } from "protobufjs/minimal.js";
-import { stepCount } from "../in-steps.ts";
+import { stepCount } from "../scheduler.ts";
 import { putUint32 } from "../uint32.ts";
 import { unpooled } from "../unpooled.ts";
 import { isLeftOut, type List, type MessageType, type NamedField } from "./message.ts";

@@ -1,6 +1,5 @@
 /** Encodes a message of any size part by part, and lets other work run in between. */
-import { stepBytes, stepCount } from "../in-steps.ts";
-import { steps } from "../step-queue.ts";
+import { scheduler, stepBytes, stepCount } from "../scheduler.ts";
 import { encodeField, encodeFieldHead, encodeIfShort } from "./encode.ts";
 import type { List, MessageType, NamedField } from "./message.ts";
 
@@ -44,7 +43,7 @@ async function encodeList(field: NamedField, list: List, into: Encoded): Promise
       if (shortBytes < stepBytes && short.length < stepCount) continue;
     }
     join();
-    await (bytes === undefined ? encodeValue(field, value, into) : steps.wait());
+    await (bytes === undefined ? encodeValue(field, value, into) : scheduler.wait());
   }
   join();
 }

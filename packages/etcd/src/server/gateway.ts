@@ -3,10 +3,9 @@
  * sequence of JSON documents in both directions.
  */
 import { codes, etcdError, GrpcError, unexpected } from "../errors.ts";
-import { stepBytes, stepCount } from "../in-steps.ts";
 import { smallRequestBytes } from "../large-requests.ts";
-import { steps } from "../step-queue.ts";
-import { largeTransferBytes, largeReads } from "../transfers.ts";
+import { scheduler, stepBytes, stepCount } from "../scheduler.ts";
+import { largeTransferBytes } from "../transfers.ts";
 import { JsonResults } from "./json-results.ts";
 import { maxRequestValues, type Call, type Method, type StreamMethod, type UnaryMethod } from "./method.ts";
 import { Received } from "./received.ts";
@@ -118,7 +117,7 @@ async function writeInSteps(pieces: Iterable<string>, answer: HttpAnswer, call: 
     part += piece;
     if (part.length < stepBytes && ++count < stepCount) continue;
     await answer.write(part);
-    await steps.wait();
+    await scheduler.wait();
     if (call.signal.aborted) return;
     [part, count] = ["", 0];
   }
@@ -172,13 +171,13 @@ async function whole({ body, call, keep, skipTurn }: HttpRequest, method: UnaryM
       if (arrivedBytes > mostBodyBytes) throw tooLarge();
       if (refusal === undefined) received.add(chunk);
       keep?.(received.bytes.length);
-      if (chunk.length >= largeTransferBytes && !largeReads.admitsAtOnce()) await largeReads.wait();
+      if (chunk.length >= largeTransferBytes) await scheduler.wait("receiving");
     }
   } finally {
     stopWatching?.();
   }
   if (refusal !== undefined) throw refusal;
-  if (received.bytes.length >= largeTransferBytes && !largeReads.admitsAtOnce()) await largeReads.wait();
+  if (received.bytes.length >= largeTransferBytes) await scheduler.wait("receiving");
   return received.bytes.toString("utf8");
 }
 
@@ -233,7 +232,7 @@ async function* documents({ body, keep }: HttpRequest): AsyncGenerator<unknown, 
       else if (byte === closingBrace && --depth === 0) {
         yield parsed(decoder.decode(received.take(at + 1)));
         at = -1;
-        if (++count % stepRequests === 0) await steps.wait();
+        if (++count % stepRequests === 0) await scheduler.wait();
       }
     }
     keep?.(received.bytes.length);

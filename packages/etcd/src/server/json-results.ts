@@ -1,6 +1,7 @@
 /** Writes the answers of a JSON stream in order. Each is a document on its own line, in the field `result`, as in etcd. */
 import type { Signal } from "@synod/client/internal";
-import { largeTransferBytes, largeWrites } from "../transfers.ts";
+import { scheduler } from "../scheduler.ts";
+import { largeTransferBytes } from "../transfers.ts";
 import type { SendJson } from "./method.ts";
 
 type Write = (document: readonly Buffer[]) => Promise<void> | undefined;
@@ -30,10 +31,10 @@ export class JsonResults {
 
   async #writeInSteps(pieces: Iterable<Buffer>): Promise<void> {
     const document: Buffer[] = [];
-    if (!largeWrites.admitsAtOnce()) await largeWrites.wait();
+    await scheduler.wait("sending");
     for (const piece of pieces) {
       document.push(piece);
-      if (!largeWrites.admitsAtOnce()) await largeWrites.wait();
+      await scheduler.wait("sending");
       if (this.#gone.aborted) return;
     }
     await this.#write([opening, ...document, closing]);

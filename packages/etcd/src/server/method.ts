@@ -78,7 +78,7 @@ export interface StreamMethod {
 
 export type Method = UnaryMethod | StreamMethod;
 
-/** Reading a request with more values would block the thread. */
+/** Reading a request with more values would delay all other calls. */
 export const maxRequestValues = 100_000;
 
 /**

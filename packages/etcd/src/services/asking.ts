@@ -1,9 +1,8 @@
 /** Calls the store for clients of etcd, and converts its errors to those of etcd. */
-import { forwarded } from "@synod/client/internal";
 import { setImmediate } from "node:timers/promises";
 import { codes, etcdError, GrpcError, unexpected, type EtcdErrorName } from "../errors.ts";
 import type { Call } from "../server/method.ts";
-import type { CallOptions } from "../store.ts";
+import type { CallOptions, ReadOptions } from "../store.ts";
 
 /**
  * How long a call of the store may take, in milliseconds: as long as the client waits, but not longer than etcd would
@@ -15,18 +14,9 @@ export function optionsOf({ timeoutMs = longestMs }: Call): CallOptions {
   return { deadlineMs: Math.min(timeoutMs, longestMs) };
 }
 
-const usualOptions = forwarded({ deadlineMs: longestMs });
-
-/** The options of a range, transaction or renewal whose answer goes straight to the client. */
-export function forwardingOf({ timeoutMs = longestMs }: Call): CallOptions {
-  return timeoutMs >= longestMs ? usualOptions : forwarded({ deadlineMs: timeoutMs });
+export function readOptionsOf(call: Call, isSerializable: boolean): ReadOptions {
+  return isSerializable ? { ...optionsOf(call), consistency: "serializable" } : optionsOf(call);
 }
-
-/** For reads that a member answers from its own data, however old they are, even if it cannot reach the other members. */
-export const serializable = { staleMs: Number.POSITIVE_INFINITY } as const;
-
-/** The cheapest read, for callers that need only the revision or a sign of life. */
-export const revisionOnly = { key: Uint8Array.of(0), countOnly: true } as const;
 
 /** The errors of etcd that correspond to refusals of the store. */
 const refusals: Readonly<Record<string, EtcdErrorName>> = {
@@ -37,6 +27,7 @@ const refusals: Readonly<Record<string, EtcdErrorName>> = {
   noLease: "leaseNotFound",
   leaseExists: "leaseExists",
   noSpace: "noSpace",
+  accountsChanged: "tooManyRequests",
 };
 
 /**
@@ -99,6 +90,8 @@ export function grpcErrorOf(failure: unknown): GrpcError {
       return etcdError(outcome === "not-run" ? "tooManyRequests" : "timeout");
     case "ChangeRefused":
       return refused(codes.failedPrecondition);
+    case "ReplicaUnavailable":
+      return refused(codes.unavailable);
     case "WrongService":
       return refused(codes.unimplemented);
     default: {

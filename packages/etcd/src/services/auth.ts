@@ -41,12 +41,12 @@ import {
 import { HeaderOnly, Nothing } from "../messages/cluster.ts";
 import type { MessageType } from "../protobuf/message.ts";
 import { unary, type Call, type Method } from "../server/method.ts";
-import type { Backing } from "./backing.ts";
+import type { Context } from "./context.ts";
 
 const path = "/etcdserverpb.Auth";
 
-export function authMethods(backing: Backing): readonly Method[] {
-  const { access } = backing;
+export function authMethods(context: Context): readonly Method[] {
+  const { access } = context;
   /** The accounts with all acknowledged changes, and what they allow the caller. */
   const newest = async (call: Call) => {
     const accounts = await access.refresh();
@@ -68,7 +68,7 @@ export function authMethods(backing: Backing): readonly Method[] {
         return change(accounts);
       });
       // A failed read must not hide that the change succeeded.
-      return { header: await backing.headerNow(call).catch(() => backing.header(backing.knownRevision)) };
+      return { header: await context.headerNow(call).catch(() => context.header(context.knownRevision)) };
     });
   const asAdministrator = async (call: Call): Promise<Accounts> => {
     const { accounts, caller } = await newest(call);
@@ -81,7 +81,7 @@ export function authMethods(backing: Backing): readonly Method[] {
     unary(`${path}/AuthStatus`, ["/v3/auth/status"], Nothing, AuthStatusResponse, async (_, call) => {
       // As in etcd, this needs no login.
       const { isEnabled, revision } = (await newest(call)).accounts;
-      return { header: await backing.headerNow(call), enabled: isEnabled, authRevision: revision };
+      return { header: await context.headerNow(call), enabled: isEnabled, authRevision: revision };
     }),
     unary(
       `${path}/Authenticate`,
@@ -90,7 +90,7 @@ export function authMethods(backing: Backing): readonly Method[] {
       AuthenticateResponse,
       async ({ name, password }, call) => {
         const token = await access.login(name, password);
-        return { header: await backing.headerNow(call), token };
+        return { header: await context.headerNow(call), token };
       },
     ),
     changing("UserAdd", "user/add", AuthUserAddRequest, async ({ name, password, hashedPassword, options }) => {
@@ -102,11 +102,11 @@ export function authMethods(backing: Backing): readonly Method[] {
     unary(`${path}/UserGet`, ["/v3/auth/user/get"], NameRequest, AuthUserGetResponse, async ({ name }, call) => {
       const { accounts, caller } = await newest(call);
       if (caller.name !== name) caller.requireAdministrator();
-      return { header: await backing.headerNow(call), roles: userOf(accounts, name).roles };
+      return { header: await context.headerNow(call), roles: userOf(accounts, name).roles };
     }),
     unary(`${path}/UserList`, ["/v3/auth/user/list"], Nothing, AuthUserListResponse, async (_, call) => {
       const { users } = await asAdministrator(call);
-      return { header: await backing.headerNow(call), users: Object.keys(users).sort() };
+      return { header: await context.headerNow(call), users: Object.keys(users).sort() };
     }),
     changing(
       "UserDelete",
@@ -149,11 +149,11 @@ export function authMethods(backing: Backing): readonly Method[] {
               key: Buffer.from(key, "base64"),
               range_end: Buffer.from(end, "base64"),
             }));
-      return { header: await backing.headerNow(call), perm };
+      return { header: await context.headerNow(call), perm };
     }),
     unary(`${path}/RoleList`, ["/v3/auth/role/list"], Nothing, AuthRoleListResponse, async (_, call) => {
       const { roles } = await asAdministrator(call);
-      return { header: await backing.headerNow(call), roles: Object.keys(roles).sort() };
+      return { header: await context.headerNow(call), roles: Object.keys(roles).sort() };
     }),
     changing(
       "RoleDelete",

@@ -16,22 +16,22 @@ import {
 import type { Draft } from "../protobuf/message.ts";
 import { unary, type Call, type Method } from "../server/method.ts";
 import { asked, requireWanted } from "./asking.ts";
-import type { Administration, Backing, MemberView } from "./backing.ts";
+import type { Administration, Context, MemberView } from "./context.ts";
 
 const path = "/etcdserverpb.Cluster";
 
-export function clusterMethods(backing: Backing): readonly Method[] {
-  const { membership } = backing.cluster;
-  const members = async () => ({ header: backing.header(), members: (await backing.members()).map(messageOf) });
-  const admit = (call: Call) => backing.access.requireAdministration(call).then(() => requireWanted(call));
+export function clusterMethods(context: Context): readonly Method[] {
+  const { membership } = context.cluster;
+  const members = async () => ({ header: context.header(), members: (await context.members()).map(messageOf) });
+  const admit = (call: Call) => context.access.requireAdministration(call).then(() => requireWanted(call));
   const memberOf = async (id: bigint): Promise<MemberView> => {
-    const member = (await backing.members()).find((each) => each.id === id);
+    const member = (await context.members()).find((each) => each.id === id);
     if (member === undefined) throw etcdError("memberNotFound");
     return member;
   };
   return [
     unary(`${path}/MemberList`, ["/v3/cluster/member/list"], MemberListRequest, MembersResponse, async (_, call) => {
-      (await backing.access.of(call)).requireUser();
+      (await context.access.of(call)).requireUser();
       return members();
     }),
     unary(
@@ -43,22 +43,22 @@ export function clusterMethods(backing: Backing): readonly Method[] {
         await admit(call);
         if (membership !== undefined) {
           const key = await asked(membership.add(checked(peerURLs), isLearner));
-          const all = await backing.members();
+          const all = await context.members();
           const member = all.find((each) => each.key === key);
           if (member === undefined) throw etcdError("timeout");
-          return { header: backing.header(), member: messageOf(member), members: all.map(messageOf) };
+          return { header: context.header(), member: messageOf(member), members: all.map(messageOf) };
         }
         if (isLearner) throw refusal("a new node already copies the data before it is added: add it without --learner");
         if (peerURLs.length === 0 || !peerURLs.every((url) => URL.canParse(url))) throw etcdError("memberBadUrls");
         const isThere = ({ peerUrls }: MemberView): boolean => peerUrls.some((url) => peerURLs.some(isSameAs(url)));
-        if ((await backing.members()).some(isThere)) throw etcdError("memberExists");
-        const added = (await backing.others()).find(isThere);
+        if ((await context.members()).some(isThere)) throw etcdError("memberExists");
+        const added = (await context.others()).find(isThere);
         if (added === undefined) {
           throw refusal(
             `no new node is running at ${peerURLs.join(", ")}: create its folder with synod certificate node, start it, and then add it`,
           );
         }
-        await asked(administrationOf(backing).add(added.node));
+        await asked(administrationOf(context).add(added.node));
         return { ...(await members()), member: messageOf(added) };
       },
     ),
@@ -70,7 +70,7 @@ export function clusterMethods(backing: Backing): readonly Method[] {
       async ({ ID: id }, call) => {
         await admit(call);
         const member = await memberOf(id);
-        await asked(membership?.remove(member) ?? administrationOf(backing).remove(member.node));
+        await asked(membership?.remove(member) ?? administrationOf(context).remove(member.node));
         return members();
       },
     ),
@@ -106,7 +106,7 @@ export function clusterMethods(backing: Backing): readonly Method[] {
 }
 
 /** @throws GrpcError when the members cannot change */
-export function administrationOf({ cluster: { administration } }: Backing): Administration {
+export function administrationOf({ cluster: { administration } }: Context): Administration {
   if (administration === undefined)
     throw refusal("all nodes of this cluster run in one process, so its members cannot change");
   return administration;

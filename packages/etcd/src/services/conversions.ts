@@ -1,10 +1,10 @@
 /** Converts between the messages of etcd and the calls of the store. */
-import type { RangeQuery } from "@synod/client";
 import { codes, etcdError, GrpcError } from "../errors.ts";
-import { stepCount } from "../in-steps.ts";
+import { stepCount } from "../scheduler.ts";
 import type { Compare, KeyValue, PutRequest, RangeRequest, RequestOp, TxnRequest } from "../messages/kv.ts";
 import type { Draft, List, Message } from "../protobuf/message.ts";
 import type { Comparison, KeyRange, KeyRecord, Operation, OrderBy, Transaction } from "../store.ts";
+import type { RangeRequest as StoreRange } from "../store.ts";
 
 /** The largest number of operations in each list of a transaction, and of comparisons. */
 const maxOperations = 128;
@@ -34,7 +34,7 @@ const orders = {
 } as const satisfies Readonly<Record<string, OrderBy>>;
 
 /** @throws GrpcError */
-export function rangeOf(request: Message<typeof RangeRequest>, staleMs?: number): RangeQuery {
+export function rangeOf(request: Message<typeof RangeRequest>): StoreRange {
   const { key, sort_order, sort_target, limit, revision } = request;
   if (key.length === 0) throw etcdError("emptyKey");
   if (sort_order === "unrecognized" || sort_target === "unrecognized") throw etcdError("invalidSortOption");
@@ -42,7 +42,6 @@ export function rangeOf(request: Message<typeof RangeRequest>, staleMs?: number)
   // The store takes no negative numbers. As a minimum they exclude no key, and as a maximum all keys.
   const isEmpty = request.max_mod_revision < 0 || request.max_create_revision < 0;
   return {
-    staleMs,
     key,
     end: request.range_end.length === 0 ? undefined : request.range_end,
     order: isDefault ? undefined : { by: orders[sort_target], descending: sort_order === "DESCEND" },

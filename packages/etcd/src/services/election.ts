@@ -17,33 +17,34 @@ import type { Message } from "../protobuf/message.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
 import type { KeyRecord } from "../store.ts";
-import { largeTransferBytes, largeWrites } from "../transfers.ts";
+import { scheduler } from "../scheduler.ts";
+import { largeTransferBytes } from "../transfers.ts";
 import { asked, optionsOf } from "./asking.ts";
-import type { Backing } from "./backing.ts";
+import type { Context } from "./context.ts";
 import { keyValueOf } from "./conversions.ts";
-import { queueOf, storeForKey, takeTurn } from "./turns.ts";
+import { queueOf, requireKey, takeTurn } from "./turns.ts";
 
 const path = "/v3electionpb.Election";
 
-export function electionMethods(backing: Backing): readonly Method[] {
+export function electionMethods(context: Context): readonly Method[] {
   return [
     unary(`${path}/Campaign`, ["/v3/election/campaign"], CampaignRequest, CampaignResponse, async (request, call) => {
-      const turn = await takeTurn(backing, request, call);
+      const turn = await takeTurn(context, request, call);
       if (turn === undefined) throw notLeader();
       const { key, token: rev, lease, revision } = turn;
-      return { header: backing.header(revision), leader: { name: request.name, key, rev, lease } };
+      return { header: context.header(revision), leader: { name: request.name, key, rev, lease } };
     }),
     unary(`${path}/Proclaim`, ["/v3/election/proclaim"], ProclaimRequest, ProclaimResponse, async (request, call) => {
       const { queue, entry } = await entryOf(request.leader, call);
       const { exists, revision } = await asked(queue.write(entry, request.value, optionsOf(call)));
       if (!exists) throw notLeader();
-      return { header: backing.header(revision) };
+      return { header: context.header(revision) };
     }),
     unary(`${path}/Leader`, ["/v3/election/leader"], LeaderRequest, LeaderResponse, async ({ name }, call) => {
-      const queue = queueOf(await backing.storeFor(call), name);
+      const queue = queueOf(context, name, call);
       const { records, revision } = await asked(queue.list({ limit: 1 }, optionsOf(call)));
       if (records[0] === undefined) throw new GrpcError(codes.unknown, "election: no leader");
-      return { header: backing.header(revision), kv: keyValueOf(records[0]) };
+      return { header: context.header(revision), kv: keyValueOf(records[0]) };
     }),
     stream(`${path}/Observe`, ["/v3/election/observe"], LeaderRequest, LeaderResponse, async (requests, send, call) => {
       const { name } = await firstOf(requests);
@@ -52,22 +53,23 @@ export function electionMethods(backing: Backing): readonly Method[] {
         // After a compaction, the same leader is read again.
         if (record.modRevision === sent?.modRevision && Buffer.compare(record.key, sent.key) === 0) return;
         sent = record;
-        if (record.value.length >= largeTransferBytes) await largeWrites.wait();
-        await send({ header: backing.header(revision), kv: keyValueOf(record) });
+        if (record.value.length >= largeTransferBytes) await scheduler.wait("sending");
+        await send({ header: context.header(revision), kv: keyValueOf(record) });
       };
       const signal = abortSignalOf(call.signal);
       while (!signal.aborted) await asked(observeOne(name, tell, call, signal));
     }),
     unary(`${path}/Resign`, ["/v3/election/resign"], ResignRequest, ResignResponse, async (request, call) => {
       const { queue, entry } = await entryOf(request.leader, call);
-      return { header: backing.header((await asked(queue.leave(entry, optionsOf(call)))).revision) };
+      return { header: context.header((await asked(queue.leave(entry, optionsOf(call)))).revision) };
     }),
   ];
 
   async function entryOf(leader: Message<typeof LeaderKey> | undefined, call: Call) {
     if (leader === undefined) throw new GrpcError(codes.unknown, '"leader" field must be provided');
     const { name, key, rev: token } = leader;
-    return { queue: queueOf(await storeForKey(backing, key, call), name), entry: { key, token } };
+    await requireKey(context, key, call);
+    return { queue: queueOf(context, name, call), entry: { key, token } };
   }
 
   /** Tells the proclamations of one leader until it is no longer the leader. Without a leader, waits for a candidate. */
@@ -77,12 +79,12 @@ export function electionMethods(backing: Backing): readonly Method[] {
     call: Call,
     signal: AbortSignal,
   ) {
-    const queue = queueOf(await backing.storeFor(call), name);
+    const queue = queueOf(context, name, call);
     const found = await leaderOf(queue, call, signal);
     if (found === undefined) return;
     const { leader, revision } = found;
     // The user may have lost its permission while it waited.
-    (await backing.access.of(call)).requireRead({ key: leader.key });
+    (await context.access.of(call)).requireRead({ key: leader.key });
     await tell(leader, revision);
     for await (const { changes, revision: now } of queue.changes({ key: leader.key, from: revision + 1, signal })) {
       for (const { kind, record } of changes) {

@@ -2,7 +2,7 @@
  * Encodes records as messages `KeyValue`, straight from a reply of the store. The general encoder would need an object for each record, a
  * look-up for each of its fields, and a second copy of each value.
  */
-import type { EncodedRecords, RecordInReply } from "@synod/client/internal";
+import type { EncodedRecords, RecordInReply } from "@synod/store/internal";
 import { putVarint, varintBytes } from "../protobuf/varint.ts";
 
 /** The first byte of each field: its number times 8, plus 2 if a length follows. */

@@ -1,18 +1,18 @@
 /** The pages for probes: whether this member answers, and whether the cluster does. */
 import { etcdVersion, storageVersion } from "./maintenance.ts";
-import { asked, revisionOnly, serializable } from "./asking.ts";
-import type { Backing, ClusterView } from "./backing.ts";
+import { asked } from "./asking.ts";
+import type { Context, ClusterView } from "./context.ts";
 import { failureOf, stateOf } from "./member-state.ts";
 import type { Page } from "../server/gateway.ts";
 
-export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
+export function healthPages(context: Context): ReadonlyMap<string, Page> {
   const read = async (): Promise<void> => {
-    await asked(backing.store.range(revisionOnly));
+    await asked(context.store.status());
     // Without the accounts, all calls are refused.
-    await backing.access.ready();
+    await context.access.known();
   };
   const readOwn = async (): Promise<void> => {
-    await asked(backing.store.range({ ...revisionOnly, ...serializable }));
+    await asked(context.store.status({ consistency: "stale" }));
   };
   /** Each check rejects if it fails. The names are those of etcd 3.6. */
   const checks: Readonly<Record<string, (view: () => Promise<ClusterView>) => Promise<void>>> = {
@@ -26,7 +26,7 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
       await read();
     },
     non_learner: async (view) => {
-      if (backing.cluster.membership && (await view()).isLearner === true) throw new Error("not supported for learner");
+      if (context.cluster.membership && (await view()).isLearner === true) throw new Error("not supported for learner");
     },
   };
   /** Runs checks one after the other, except those in the parameter `exclude`. */
@@ -40,7 +40,7 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
       let viewed: Promise<ClusterView> | undefined;
       for (const name of names.filter((each) => !excluded.includes(each))) {
         try {
-          await checks[name]?.(() => (viewed ??= backing.view()));
+          await checks[name]?.(() => (viewed ??= context.view()));
           reasons.push(`[+]${name} ok\n`);
         } catch (failure) {
           status = 503;
@@ -59,7 +59,7 @@ export function healthPages(backing: Backing): ReadonlyMap<string, Page> {
       () => undefined,
       (failure: unknown) => `RANGE ERROR:${messageOf(failure)}`,
     );
-    const state = await stateOf(backing);
+    const state = await stateOf(context);
     const alarm = state.alarms.find((each) => !excluded.includes(each.alarm));
     if (alarm !== undefined) return `ALARM ${alarm.alarm}`;
     if (!isAlone && state.leader === 0n) return "RAFT NO LEADER";

@@ -2,8 +2,7 @@
 import { Closed, NotPermitted, WrongService } from "@synod/client";
 import { clearInterval, setInterval } from "node:timers";
 import { setTimeout } from "node:timers/promises";
-import type { EtcdStore, StoreInternals } from "../store.ts";
-import { revisionOnly } from "./asking.ts";
+import type { Store } from "../store.ts";
 
 export interface EtcdHistory {
   /** How long earlier revisions are kept. By default their age does not matter, as in etcd. */
@@ -40,12 +39,12 @@ export class History {
    * Tries until the store has taken the limits, and never rejects. The commands of a client take effect in order, so this
    * one comes before all writes of the server, even if the cluster has no majority yet.
    */
-  async apply(store: Pick<StoreInternals, "keepHistory">): Promise<void> {
+  async apply(store: Pick<Store, "keepHistory">): Promise<void> {
     const { signal } = this.#closing;
     const options = { deadlineMs: Infinity, signal };
     while (!signal.aborted) {
       try {
-        return await store.keepHistory(this.#limits, options);
+        return void (await store.keepHistory(this.#limits, options));
       } catch (failure) {
         if (isFinal(failure)) return;
       }
@@ -54,11 +53,11 @@ export class History {
   }
 
   /** Compacts again and again until it is closed, if the number of revisions is limited. */
-  beginCompacting(store: Pick<EtcdStore, "range" | "compact">): void {
+  beginCompacting(store: Pick<Store, "status" | "compact">): void {
     const kept = this.#revisions;
     if (kept === undefined) return;
     const compact = async (): Promise<void> => {
-      const { revision } = await store.range(revisionOnly);
+      const { revision } = await store.status();
       if (revision > kept + 1) await store.compact(revision - kept);
     };
     // It fails if another member was first, or without a majority. The next attempt makes up for it.

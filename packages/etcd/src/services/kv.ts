@@ -1,9 +1,6 @@
 /**
  * etcd's KV service.
  */
-import type { RangeQuery } from "@synod/client";
-import { forwarded, withMinRevision } from "@synod/client/internal";
-import { abortSignalOf } from "../close-signal.ts";
 import { etcdError } from "../errors.ts";
 import {
   CompactionRequest,
@@ -21,24 +18,15 @@ import {
   type ResponseHeader,
   type ResponseOp,
 } from "../messages/kv.ts";
-import type { AnswerParts } from "../protobuf/answer-parts.ts";
 import type { Draft } from "../protobuf/message.ts";
 import { finiteStream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
-import { StepQueue } from "../step-queue.ts";
-import type {
-  EtcdStore,
-  KeyRecord,
-  Operation,
-  OperationReply,
-  RangeReply,
-  Transaction,
-  TransactionReply,
-} from "../store.ts";
-import { asked, cancelled, forwardingOf, optionsOf, throwGrpcError } from "./asking.ts";
-import type { Backing } from "./backing.ts";
+import type { KeyRecord, Operation, OperationReply, RangeReply, ReadOptions } from "../store.ts";
+import type { Transaction, TransactionReply } from "../store.ts";
+import { asked, optionsOf, readOptionsOf, throwGrpcError } from "./asking.ts";
+import type { Context } from "./context.ts";
 import { deleteOf, keyValueOf, keyValuesOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
-import { readList, type ListReceiver } from "./lists.ts";
+import { readList } from "./lists.ts";
 import { streamRange } from "./range-stream.ts";
 
 /** The largest request that may write, which is etcd's default, and all that the store takes. */
@@ -51,48 +39,34 @@ export interface RequestLimits {
   readonly maxOperations?: number | undefined;
 }
 
-export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonly Method[] {
+export function kvMethods(context: Context, limits: RequestLimits = {}): readonly Method[] {
   const maxRequestBytes = Math.min(limits.maxRequestBytes ?? Infinity, requestBytesLimit);
-  // Serializable reads of keys bypass the replica's queue, and should not wait behind lists.
-  const keyReads = new StepQueue();
-  const asStep = <Answer>(call: Call, read: () => Promise<Answer>) =>
-    keyReads.admitsAtOnce()
-      ? read()
-      : keyReads.wait().then(() => (call.signal.aborted ? Promise.reject(cancelled()) : read()));
   const transact = <Answer>(
     transaction: Transaction,
     call: Call,
     answer: (reply: TransactionReply) => Answer,
-    options = forwardingOf(call),
-  ) => backing.withStore(call, (store) => store.transact(transaction, options)).then(answer, throwGrpcError);
-  const rangeAnswer = (reply: RangeReply) => rangeResponse(reply, backing.header(reply.revision));
+    options: ReadOptions = optionsOf(call),
+  ) => context.storeFor(call).transact(transaction, options).then(answer, throwGrpcError);
+  const rangeAnswer = (reply: RangeReply) => rangeResponse(reply, context.header(reply.revision));
   const putAnswer = ({ revision, replies: [reply] }: TransactionReply) =>
-    putResponse(reply?.kind === "put" ? reply.previous : undefined, backing.header(revision));
+    putResponse(reply?.kind === "put" ? reply.previous : undefined, context.header(revision));
   const deleteAnswer = ({ revision, replies: [reply] }: TransactionReply) =>
-    deleteResponse(reply?.kind === "delete" ? reply : { deleted: 0, previous: [] }, backing.header(revision));
-  const txnAnswer = (reply: TransactionReply) => txnResponse(reply, backing.header(reply.revision));
-  const read = (range: RangeQuery, call: Call, parts: AnswerParts<Draft<typeof RangeResponse>>) => {
-    const ask = (store: EtcdStore) => {
-      if (range.end !== undefined) {
-        const receiver: ListReceiver = { begin: () => parts.clear(), take: (kvs) => parts.add("kvs", kvs) };
-        return readList(store, range, call, receiver, backing.internals !== undefined);
-      }
-      if (range.staleMs !== undefined) return asStep(call, () => store.range(range, forwardingOf(call)));
-      return store.range(range, forwardingOf(call));
-    };
-    return backing.withStore(call, ask);
-  };
+    deleteResponse(reply?.kind === "delete" ? reply : { deleted: 0, previous: [] }, context.header(revision));
+  const txnAnswer = (reply: TransactionReply) => txnResponse(reply, context.header(reply.revision));
   return [
     unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, (request, call, parts) => {
-      const reply = request.serializable
-        ? backing.serializableReads.read(call, request.revision, (staleMs) =>
-            read(rangeOf(request, staleMs), call, parts),
-          )
-        : read(rangeOf(request), call, parts);
+      const [range, options] = [rangeOf(request), readOptionsOf(call, request.serializable)];
+      const reply =
+        range.end === undefined
+          ? context.storeFor(call).range(range, options)
+          : readList(context, range, call, options, {
+              begin: () => parts.clear(),
+              take: (kvs) => parts.add("kvs", kvs),
+            });
       return reply.then(rangeAnswer, throwGrpcError);
     }),
     finiteStream("/etcdserverpb.KV/RangeStream", [], RangeRequest, RangeStreamResponse, async (requests, send, call) =>
-      asked(streamRange(backing, await firstOf(requests), send, call)),
+      asked(streamRange(context, await firstOf(requests), send, call)),
     ),
     unary(
       "/etcdserverpb.KV/Put",
@@ -117,17 +91,10 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
       TxnResponse,
       (request, call) => {
         const transaction = transactionOf(request, limits.maxOperations);
+        const options = readOptionsOf(call, isSerializable(request));
         // A client that gives up and asks again must not leave its earlier lists running.
-        if (hasList(transaction))
-          return transact(
-            transaction,
-            call,
-            txnAnswer,
-            forwarded({ ...optionsOf(call), signal: abortSignalOf(call.signal) }),
-          );
-        const { knownRevision: known } = backing;
-        if (known === 0 || !readsKeysSerializably(request)) return transact(transaction, call, txnAnswer);
-        return asStep(call, () => transact(transaction, call, txnAnswer, withMinRevision(forwardingOf(call), known)));
+        const asking = hasList(transaction) ? { ...options, signal: call.signal, isLong: true } : options;
+        return transact(transaction, call, txnAnswer, asking);
       },
       maxRequestBytes,
     ),
@@ -137,12 +104,9 @@ export function kvMethods(backing: Backing, limits: RequestLimits = {}): readonl
       CompactionRequest,
       CompactionResponse,
       async ({ revision }, call) => {
-        const store = await backing.storeFor(call);
         // etcd treats 0 and negative numbers as revisions that were always compacted.
         if (revision <= 0) throw etcdError("compacted");
-        const current = await asked(store.compact(revision, optionsOf(call)));
-        await backing.serializableReads.catchUp();
-        return { header: backing.header(current) };
+        return { header: context.header(await asked(context.storeFor(call).compact(revision, optionsOf(call)))) };
       },
     ),
   ];
@@ -164,15 +128,12 @@ function isList(operation: Operation): boolean {
   return operation.kind === "range" && operation.end !== undefined;
 }
 
-/** etcd's STM reads in this way. Ranges of keys may take long, so they must wait in the replica's queue. */
-function readsKeysSerializably({ compare, success, failure }: TxnRequest): boolean {
-  const onlyReads =
-    success.length + failure.length > 0 && success.every(isSerializableGet) && failure.every(isSerializableGet);
-  return onlyReads && compare.every(({ range_end: end }) => end.length === 0);
-}
-
-function isSerializableGet({ request_range: range }: RequestOp): boolean {
-  return range?.serializable === true && range.range_end.length === 0;
+/** etcd's STM reads in this way. */
+function isSerializable({ success, failure }: TxnRequest): boolean {
+  const isSerializableRange = ({ request_range: range }: RequestOp): boolean => range?.serializable === true;
+  return (
+    success.length + failure.length > 0 && success.every(isSerializableRange) && failure.every(isSerializableRange)
+  );
 }
 
 function rangeResponse({ records, more, count }: RangeReply, header: Header): Draft<typeof RangeResponse> {

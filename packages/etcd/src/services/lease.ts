@@ -1,7 +1,6 @@
 /**
  * etcd's Lease service.
  */
-import { abortSignalOf } from "../close-signal.ts";
 import { etcdError } from "../errors.ts";
 import {
   LeaseGrantRequest,
@@ -20,8 +19,8 @@ import type { Message } from "../protobuf/message.ts";
 import { answerInOrder } from "../server/in-order.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import type { LeaseRecord } from "../store.ts";
-import { asked, forwardingOf, grpcErrorOf, optionsOf, requireWanted } from "./asking.ts";
-import type { Backing } from "./backing.ts";
+import { asked, grpcErrorOf, optionsOf, requireWanted } from "./asking.ts";
+import type { Context } from "./context.ts";
 import { RenewalBatches } from "./renewal-batches.ts";
 
 /** The shortest lease that etcd grants, in seconds. It must be long enough to elect a leader. */
@@ -30,12 +29,11 @@ const shortestSeconds = 2;
 /** How many renewals of one stream run at the same time. */
 const maxRenewals = 1024;
 
-/** @param renewals the client that renews leases */
-export function leaseMethods(backing: Backing, renewals = backing.store): readonly Method[] {
+export function leaseMethods(context: Context): readonly Method[] {
   const batches = new RenewalBatches();
   /** A missing lease has no revision. A failed read must not hide that a grant succeeded. */
   const headerOf = async (lease: LeaseRecord | undefined, call: Call) =>
-    backing.header(lease?.revision ?? (await backing.revision(call).catch(() => backing.knownRevision)));
+    context.header(lease?.revision ?? (await context.revision(call).catch(() => context.knownRevision)));
   return [
     unary(
       "/etcdserverpb.Lease/LeaseGrant",
@@ -44,9 +42,8 @@ export function leaseMethods(backing: Backing, renewals = backing.store): readon
       LeaseGrantResponse,
       async ({ ID: id, TTL: seconds }, call) => {
         if (seconds > maxLeaseSeconds) throw etcdError("leaseTtlTooLarge");
-        const wanted = { ...(id === 0n ? {} : { id }), ttlSeconds: Math.max(seconds, shortestSeconds) };
-        const store = await backing.storeFor(call);
-        const granted = await asked(store.grantLease(wanted, optionsOf(call)));
+        const ttlSeconds = Math.max(seconds, shortestSeconds);
+        const granted = await asked(context.storeFor(call).grantLease(id, ttlSeconds, optionsOf(call)));
         return { header: await headerOf(granted, call), ID: granted.id, TTL: granted.ttlSeconds };
       },
     ),
@@ -56,9 +53,8 @@ export function leaseMethods(backing: Backing, renewals = backing.store): readon
       LeaseRevokeRequest,
       LeaseRevokeResponse,
       async ({ ID: id }, call) => {
-        const store = await backing.storeFor(call);
         await requireWanted(call);
-        return { header: backing.header(await asked(store.revokeLease(id, optionsOf(call)))) };
+        return { header: context.header(await asked(context.storeFor(call).revokeLease(id, optionsOf(call)))) };
       },
     ),
     unary(
@@ -67,8 +63,7 @@ export function leaseMethods(backing: Backing, renewals = backing.store): readon
       LeaseTimeToLiveRequest,
       LeaseTimeToLiveResponse,
       async ({ ID: id, keys }, call) => {
-        const store = await backing.storeFor(call);
-        const lease = await store.lease(id, { ...optionsOf(call), keys }).catch(throwUnlessGone);
+        const lease = await context.storeFor(call).lease(id, keys, optionsOf(call)).catch(throwUnlessGone);
         const header = await headerOf(lease, call);
         if (lease === undefined) return { header, ID: id, TTL: -1 };
         const { remainingSeconds, ttlSeconds, keys: held } = lease;
@@ -81,9 +76,8 @@ export function leaseMethods(backing: Backing, renewals = backing.store): readon
       LeaseLeasesRequest,
       LeaseLeasesResponse,
       async (_, call) => {
-        const store = await backing.storeFor(call);
-        const leases = await asked(store.leases({ ...optionsOf(call), signal: abortSignalOf(call.signal) }));
-        return { header: await backing.headerNow(call), leases: leases.map((ID) => ({ ID })) };
+        const leases = await asked(context.storeFor(call).leases({ ...optionsOf(call), signal: call.signal }));
+        return { header: await context.headerNow(call), leases: leases.map((ID) => ({ ID })) };
       },
     ),
     stream(
@@ -94,10 +88,10 @@ export function leaseMethods(backing: Backing, renewals = backing.store): readon
       (requests, send, call) => {
         const renew = async ({ ID: id }: Message<typeof LeaseKeepAliveRequest>) => {
           // For answers without a revision. The client must not see a later one than the last in which its lease existed.
-          const before = backing.knownRevision || (await backing.revision(call));
+          const before = context.knownRevision || (await context.revision(call));
           let lease: LeaseRecord | undefined;
           try {
-            lease = await backing.withStore(call, (store) => store.renewLease(id, forwardingOf(call)), renewals);
+            lease = await context.storeFor(call).renewLease(id, optionsOf(call));
           } catch (failure) {
             // A missing lease does not end the stream, because the stream renews other leases, too.
             throwUnlessGone(failure);
@@ -108,7 +102,7 @@ export function leaseMethods(backing: Backing, renewals = backing.store): readon
         const answer = ({ id, lease, before }: Awaited<ReturnType<typeof renew>>) => {
           // The answer for a missing lease must not fall behind the earlier ones of its stream.
           revision = lease === undefined ? Math.max(revision, before) : (lease.revision ?? before);
-          return send({ header: backing.header(revision), ID: id, TTL: lease?.ttlSeconds ?? 0 });
+          return send({ header: context.header(revision), ID: id, TTL: lease?.ttlSeconds ?? 0 });
         };
         return answerInOrder(requests, batches.forStream(renew), answer, maxRenewals);
       },

@@ -1,12 +1,11 @@
-/** Reads a list page by page, and encodes each page when it arrives, so that it needs no objects. Other calls run between the pages. */
-import type { RangeQuery } from "@synod/client";
-import { forwarded, type PageTaker } from "@synod/client/internal";
-import { abortSignalOf } from "../close-signal.ts";
-import { codes, GrpcError } from "../errors.ts";
+/** Reads a list page by page, and encodes each page when it arrives, so that it needs no objects. */
+import { mayReadAgain } from "@synod/client/internal";
+import { readerOrderOf, SortedRecords, type PageOf } from "@synod/store/internal";
+import { scheduler } from "../scheduler.ts";
 import type { Call } from "../server/method.ts";
-import { steps } from "../step-queue.ts";
-import type { EtcdStore, RangeReply } from "../store.ts";
-import { optionsOf } from "./asking.ts";
+import type { RangeReply, RangeRequest, ReadOptions, Store } from "../store.ts";
+import { cancelled } from "./asking.ts";
+import type { Context } from "./context.ts";
 import { encodeRecords } from "./encode-records.ts";
 
 export interface ListReceiver {
@@ -18,39 +17,56 @@ export interface ListReceiver {
   flush?(): Promise<void>;
 }
 
-/**
- * The reply has records only if the store gave them all at once, as it does for a single key.
- *
- * @param isSynodClient false if the store only has the methods of a client
- */
-export function readList(
-  store: EtcdStore,
-  range: RangeQuery,
+/** Gives the records to the receiver. The reply has none. */
+export async function readList(
+  context: Pick<Context, "storeFor">,
+  range: RangeRequest,
   call: Call,
+  given: ReadOptions,
   receiver: ListReceiver,
-  isSynodClient = true,
 ): Promise<RangeReply> {
-  const taker: PageTaker = {
-    // Without the signal, cancelled lists would pile up while there is no majority.
-    signal: call.signal,
-    begin: () => receiver.begin(),
-    take: (records) => receiver.take(encodeRecords(records)),
-    mustPause: () => !steps.admitsAtOnce(),
-    async pause() {
-      // The list must be in the queue at once, because other lists decide by that whether they read their first page.
-      await steps.wait();
-      if (receiver.flush !== undefined) await receiver.flush().then(() => steps.wait());
-      requireOpen(call);
-    },
-  };
-  const usesTaker = isSynodClient && range.end !== undefined;
-  const options = usesTaker ? optionsOf(call) : { ...optionsOf(call), signal: abortSignalOf(call.signal) };
-  return store.range(range, forwarded(options, taker)).catch((failure: unknown) => {
-    requireOpen(call);
-    throw failure;
-  });
+  // Without the signal, cancelled lists would pile up while there is no majority.
+  const options = { ...given, signal: call.signal };
+  const read = (store: Store) => passPages(pagesOf(store, range, options), receiver);
+  for (let readings = 1; ; readings++) {
+    try {
+      receiver.begin();
+      return await context.storeFor(call).reading(range, read, options);
+    } catch (failure) {
+      if (call.signal.aborted) throw cancelled();
+      if (!mayReadAgain(range, failure, readings)) throw failure;
+    }
+  }
 }
 
-function requireOpen({ signal }: Call): void {
-  if (signal.aborted) throw new GrpcError(codes.cancelled, "the request was cancelled");
+async function passPages(pages: AsyncIterable<PageOf<Buffer>>, receiver: ListReceiver): Promise<RangeReply> {
+  for await (const { revision, count, more, endsEarly, records } of pages) {
+    receiver.take(records);
+    if (!endsEarly) return { revision, count, more, records: [] };
+    await receiver.flush?.();
+  }
+  throw cancelled();
+}
+
+function pagesOf(store: Store, range: RangeRequest, options: ReadOptions): AsyncIterable<PageOf<Buffer>> {
+  const compare = readerOrderOf(range);
+  if (compare === undefined) return store.pages(range, encodeRecords, options);
+  return sortedPages(store, { ...range, order: undefined }, new SortedRecords(compare), options);
+}
+
+async function* sortedPages(
+  store: Store,
+  range: RangeRequest,
+  sorted: SortedRecords,
+  options: ReadOptions,
+): AsyncGenerator<PageOf<Buffer>, void> {
+  for await (const page of store.pages(range, (records) => sorted.add(records), options)) {
+    if (page.endsEarly) continue;
+    for (const records of sorted.pages()) {
+      yield { ...page, endsEarly: true, records: encodeRecords(records) };
+      await scheduler.wait();
+      if (options.signal?.aborted === true) return;
+    }
+    yield { ...page, records: Buffer.alloc(0) };
+  }
 }

@@ -1,6 +1,5 @@
 /** etcd's Maintenance service, and the health service of gRPC. */
 import { crc32 } from "node:zlib";
-import { abortSignalOf } from "../close-signal.ts";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import {
   AlarmRequest,
@@ -23,10 +22,9 @@ import { encode } from "../protobuf/encode.ts";
 import { finiteStream, unary, type Call, type Method } from "../server/method.ts";
 import { encodedPagesOf } from "../snapshot/encoded-keys.ts";
 import { snapshotOf } from "../snapshot/take-snapshot.ts";
-import { steps } from "../step-queue.ts";
-import { compactedAt } from "../watch/watcher.ts";
-import { asked, grpcErrorOf, optionsOf, revisionOnly } from "./asking.ts";
-import type { Backing } from "./backing.ts";
+import { scheduler } from "../scheduler.ts";
+import { asked, optionsOf } from "./asking.ts";
+import type { Context } from "./context.ts";
 import { administrationOf } from "./cluster.ts";
 import { failureOf, stateFor, stateOf } from "./member-state.ts";
 
@@ -37,17 +35,17 @@ const clusterVersion = "3.6";
 
 const path = "/etcdserverpb.Maintenance";
 
-export function maintenanceMethods(backing: Backing): readonly Method[] {
+export function maintenanceMethods(context: Context): readonly Method[] {
   const requireAdministrator = async (call: Call): Promise<void> => {
-    (await backing.access.of(call)).requireAdministrator();
+    (await context.access.of(call)).requireAdministrator();
   };
   return [
     unary(`${path}/Status`, ["/v3/maintenance/status"], Nothing, StatusResponse, async (_, call) => {
-      const state = await stateFor(backing, call);
+      const state = await stateFor(context, call);
       const { leader, term, index, appliedIndex, storedBytes, usedBytes, quotaBytes, alarms, revision } = state;
       const failure = failureOf(state);
       return {
-        header: backing.header(revision),
+        header: context.header(revision),
         version: etcdVersion,
         // etcdctl 3.6 divides by the size, and fails when it is 0.
         dbSize: Math.max(1, storedBytes),
@@ -71,10 +69,10 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
     unary(`${path}/Alarm`, ["/v3/maintenance/alarm"], AlarmRequest, AlarmResponse, async (request, call) => {
       const { action, alarm: type } = request;
       if (action !== "GET") await requireAdministrator(call);
-      const { alarms, revision } = await stateFor(backing, call);
+      const { alarms, revision } = await stateFor(context, call);
       const told = action === "GET" ? alarms.filter(({ alarm }) => type === "NONE" || alarm === type) : [];
       return {
-        header: backing.header(revision),
+        header: context.header(revision),
         alarms: told.map(({ memberId: memberID, alarm }) => ({ memberID, alarm })),
       };
     }),
@@ -84,20 +82,20 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
       return {};
     }),
     unary(`${path}/Hash`, ["/v3/maintenance/hash"], Nothing, HashResponse, async (_, call) => {
-      await requireAdministrator(call);
-      const { hash, hashed } = await asked(hashAt(backing, 0, call));
-      return { header: backing.header(hashed), hash };
+      const { hash, hashed } = await asked(hashAt(context, 0, call));
+      return { header: context.header(hashed), hash };
     }),
     unary(`${path}/HashKV`, ["/v3/maintenance/hashkv"], HashKVRequest, HashKVResponse, async (request, call) => {
-      await requireAdministrator(call);
-      const { hash, hashed } = await asked(hashAt(backing, request.revision, call));
-      const compacted = await compactedBefore(backing, call);
-      return { header: await backing.headerNow(call), hash, compact_revision: compacted, hash_revision: hashed };
+      const { hash, hashed } = await asked(hashAt(context, request.revision, call));
+      const { revision, compacted } = await asked(context.store.status(optionsOf(call)));
+      // As in etcd, -1 means that all revisions can be read.
+      const oldest = compacted > 1 ? compacted : -1;
+      return { header: context.header(revision), hash, compact_revision: oldest, hash_revision: hashed };
     }),
     finiteStream(`${path}/Snapshot`, ["/v3/maintenance/snapshot"], Nothing, SnapshotResponse, async (_, send, call) => {
-      await backing.access.requireAdministration(call);
+      await context.access.requireAdministration(call);
       const { revision, sizeBytes, parts } = await asked(
-        snapshotOf(backing, () => backing.access.withRevision(), { signal: abortSignalOf(call.signal) }),
+        snapshotOf(context.store, () => context.access.withRevision(), { signal: call.signal }),
       );
       let left = sizeBytes;
       for (const blob of parts) {
@@ -105,9 +103,9 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
         left -= blob.length;
         const encoded = encode(SnapshotResponse, { blob });
         free([blob]);
-        await send({ header: backing.header(revision), remaining_bytes: left, version: storageVersion }, encoded);
+        await send({ header: context.header(revision), remaining_bytes: left, version: storageVersion }, encoded);
         // With a fast client there is room again at once, and no other work would run in between.
-        await steps.wait();
+        await scheduler.wait();
       }
     }),
     unary(
@@ -116,11 +114,11 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
       MoveLeaderRequest,
       HeaderOnly,
       async ({ targetID }, call) => {
-        await backing.access.requireAdministration(call);
-        if ((await backing.view()).leader !== backing.cluster.memberId) throw etcdError("notLeader");
-        const target = (await backing.members()).find(({ id }) => id === targetID);
+        await context.access.requireAdministration(call);
+        if ((await context.view()).leader !== context.cluster.memberId) throw etcdError("notLeader");
+        const target = (await context.members()).find(({ id }) => id === targetID);
         if (target === undefined || target.isLearner === true) throw etcdError("badLeaderTransferee");
-        await asked(administrationOf(backing).transferLeadership(target.node));
+        await asked(administrationOf(context).transferLeadership(target.node));
         return {};
       },
     ),
@@ -133,12 +131,12 @@ export function maintenanceMethods(backing: Backing): readonly Method[] {
         await requireAdministrator(call);
         if (action !== "CANCEL") throw downgradeRefusal(version);
         // Like etcd, it reports success although no downgrade is under way.
-        return { header: backing.header((await stateOf(backing)).revision), version: clusterVersion };
+        return { header: context.header((await stateOf(context)).revision), version: clusterVersion };
       },
     ),
     unary("/grpc.health.v1.Health/Check", [], HealthCheckRequest, HealthCheckResponse, async ({ service }) => {
       if (service !== "") throw new GrpcError(codes.notFound, "unknown service");
-      const { leader } = await backing.view();
+      const { leader } = await context.view();
       return { status: leader === 0n ? ("NOT_SERVING" as const) : ("SERVING" as const) };
     }),
   ];
@@ -152,25 +150,14 @@ function downgradeRefusal(version: string): GrpcError {
 }
 
 /** A checksum of this member's keys at a revision, or now for revision 0. */
-async function hashAt(backing: Backing, at: number, call: Call) {
+async function hashAt(context: Context, at: number, call: Call) {
+  await context.access.confirm(call, (caller) => caller.requireAdministrator());
   let [hash, hashed] = [0, at];
-  const options = { ...optionsOf(call), signal: abortSignalOf(call.signal) };
-  for await (const { revision, keys } of encodedPagesOf(backing, options, at > 0 ? at : undefined)) {
+  const options = { ...optionsOf(call), signal: call.signal };
+  for await (const { revision, keys } of encodedPagesOf(context.store, options, at > 0 ? at : undefined)) {
     hashed = revision;
     hash = crc32(keys.bytes, hash);
     free([keys.bytes]);
   }
   return { hash, hashed };
-}
-
-/** The oldest revision that can be read; -1, as in etcd, if all can. */
-async function compactedBefore(backing: Backing, call: Call): Promise<number> {
-  try {
-    await backing.store.range({ ...revisionOnly, revision: 1 }, optionsOf(call));
-    return -1;
-  } catch (failure) {
-    const oldest = compactedAt(failure);
-    if (oldest === undefined) throw grpcErrorOf(failure);
-    return oldest;
-  }
 }

@@ -1,9 +1,9 @@
 /** The state of this member for `Status`, alarms and health. It is available quickly, also without a majority. */
 import { codes } from "../errors.ts";
 import type { Call } from "../server/method.ts";
-import { grpcErrorOf, revisionOnly, serializable } from "./asking.ts";
-import type { StoreStatus } from "../store.ts";
-import type { AlarmView, Backing, ClusterView } from "./backing.ts";
+import { grpcErrorOf } from "./asking.ts";
+import type { ReadOptions, StoreStatus } from "../store.ts";
+import type { AlarmView, Context, ClusterView } from "./context.ts";
 import { within } from "./within.ts";
 
 /** How long to wait for the store if there is a leader, and for this node's own data, in milliseconds. */
@@ -20,30 +20,24 @@ export interface MemberState extends ClusterView {
   readonly quotaBytes: number;
 }
 
-export async function stateOf(backing: Backing): Promise<MemberState> {
-  const first = await backing.view();
-  const read = (options: {
-    readonly deadlineMs: number;
-    readonly staleMs?: number;
-  }): Promise<Partial<StoreStatus> | undefined> => {
-    const status = backing.internals?.status(options) ?? backing.store.range(revisionOnly, options);
-    // A member whose store does not answer still tells what it knows.
-    return status.catch(() => undefined);
-  };
+export async function stateOf(context: Context): Promise<MemberState> {
+  const first = await context.view();
+  // A member whose store does not answer still tells what it knows.
+  const read = (options: ReadOptions) => context.store.status(options).catch(() => undefined);
   // Tools compare the revision of a learner with that of the leader, to see whether it has caught up.
   const asksLeader = first.leader !== 0n && first.isLearner !== true;
   const newest = asksLeader ? await read({ deadlineMs: linearizableMs }) : undefined;
   // The leader may have failed so recently that this node had not noticed it.
-  const view = asksLeader && newest === undefined ? await backing.view() : first;
-  const store = newest ?? (await read({ ...serializable, deadlineMs: ownMs })) ?? {};
+  const view = asksLeader && newest === undefined ? await context.view() : first;
+  const store: Partial<StoreStatus> = newest ?? (await read({ consistency: "stale", deadlineMs: ownMs })) ?? {};
   const { revision = 0, sizeBytes = 0, historyBytes = 0, quotaBytes = 0 } = store;
-  const { memberId } = backing.cluster;
+  const { memberId } = context.cluster;
   const { alarms = [] } = view;
   const isRaised = alarms.some((each) => each.memberId === memberId && each.alarm === "NOSPACE");
   return {
     ...view,
     alarms: store.isFull === true && !isRaised ? [...alarms, { memberId, alarm: "NOSPACE" }] : alarms,
-    revision: view.isLearner === true ? revision : Math.max(revision, backing.knownRevision),
+    revision: view.isLearner === true ? revision : Math.max(revision, context.knownRevision),
     // A size that is compared with the quota must be the one that the quota limits, not that of the files.
     storedBytes: quotaBytes > 0 ? sizeBytes + historyBytes : view.storedBytes,
     usedBytes: quotaBytes > 0 ? sizeBytes : view.storedBytes,
@@ -55,9 +49,9 @@ export async function stateOf(backing: Backing): Promise<MemberState> {
  * The state for a caller, who must be logged in. A member without a leader may be unable to check that, for example
  * after a restart. It then tells only what `/health` tells everybody.
  */
-export async function stateFor(backing: Backing, call: Call): Promise<MemberState> {
-  const user = backing.access.of(call).then((caller) => caller.requireUser());
-  const [state, known] = await Promise.all([stateOf(backing), within(ownMs, user.catch(unlessUnavailable))]);
+export async function stateFor(context: Context, call: Call): Promise<MemberState> {
+  const user = context.access.of(call).then((caller) => caller.requireUser());
+  const [state, known] = await Promise.all([stateOf(context), within(ownMs, user.catch(unlessUnavailable))]);
   if (known !== undefined) return state;
   if (state.leader !== 0n) return user.then(() => state);
   return { ...state, index: 0, appliedIndex: 0, storedBytes: 0, usedBytes: 0, quotaBytes: 0, revision: 0 };

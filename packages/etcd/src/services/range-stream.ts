@@ -2,12 +2,12 @@
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { RangeResponse, type RangeRequest, type RangeStreamResponse } from "../messages/kv.ts";
 import { alreadyEncoded, encode } from "../protobuf/encode.ts";
-import { encodeInParts } from "../protobuf/in-parts.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
 import { split } from "../protobuf/split.ts";
 import type { Call, Send } from "../server/method.ts";
-import type { Backing } from "./backing.ts";
-import { keyValuesOf, rangeOf } from "./conversions.ts";
+import { readOptionsOf } from "./asking.ts";
+import type { Context } from "./context.ts";
+import { rangeOf } from "./conversions.ts";
 import { readList, type ListReceiver } from "./lists.ts";
 
 /** The size of a message, unless a single record is larger, and the room in it for the fields other than records. */
@@ -15,7 +15,7 @@ const messageBytes = 1024 * 1024;
 const otherBytes = 128;
 
 export async function streamRange(
-  backing: Backing,
+  context: Context,
   request: Message<typeof RangeRequest>,
   send: Send<Draft<typeof RangeStreamResponse>>,
   call: Call,
@@ -23,27 +23,15 @@ export async function streamRange(
   const range = rangeOf(request);
   requireStreamable(request);
   const messages = new Messages((bytes) => send({ range_response: alreadyEncoded(bytes) }));
-  const read = async (staleMs?: number) => {
-    if (messages.hasSent)
-      throw new GrpcError(codes.unavailable, "synod: the replica that sent this list was behind: repeat the call");
-    return readList(
-      await backing.storeFor(call),
-      { ...range, staleMs },
-      call,
-      messages,
-      backing.internals !== undefined,
-    );
-  };
-  const reply = request.serializable ? backing.serializableReads.read(call, request.revision, read) : read();
-  const { records, revision, more, count } = await reply;
-  for (const kvs of await encodeInParts(RangeResponse, { kvs: keyValuesOf(records) })) messages.take(kvs);
-  await messages.end(encode(RangeResponse, { header: backing.header(revision), more, count }));
+  const options = readOptionsOf(call, request.serializable);
+  const { revision, more, count } = await readList(context, range, call, options, messages);
+  await messages.end(encode(RangeResponse, { header: context.header(revision), more, count }));
 }
 
 class Messages implements ListReceiver {
   readonly #send: (rangeResponse: Buffer) => Promise<void> | undefined;
   readonly #unsent: Buffer[] = [];
-  hasSent = false;
+  #hasSent = false;
 
   constructor(send: (rangeResponse: Buffer) => Promise<void> | undefined) {
     this.#send = send;
@@ -51,7 +39,7 @@ class Messages implements ListReceiver {
 
   begin(): void {
     // The client already has records of the compacted revision.
-    if (this.hasSent) throw etcdError("compacted");
+    if (this.#hasSent) throw etcdError("compacted");
     this.#unsent.length = 0;
   }
 
@@ -61,7 +49,7 @@ class Messages implements ListReceiver {
 
   async flush(): Promise<void> {
     for (const kvs of this.#unsent.splice(0)) {
-      this.hasSent = true;
+      this.#hasSent = true;
       await this.#send(kvs);
     }
   }

@@ -13,12 +13,12 @@ import { maxTimerMs, stream, type Call, type Method, type Send } from "../server
 import type { Peer } from "../server/peer.ts";
 import type { Requests } from "../server/requests.ts";
 import { isOpen } from "../ranges.ts";
+import { isRefusal } from "../store.ts";
 import type { Feed } from "../watch/feed.ts";
-import { StartRevisions } from "../watch/start-revisions.ts";
-import { compactedAt, Watcher, type WatchId } from "../watch/watcher.ts";
-import { grpcErrorOf } from "./asking.ts";
+import { Watcher, type WatchId } from "../watch/watcher.ts";
+import { asked, grpcErrorOf, readOptionsOf } from "./asking.ts";
 import { keyRange } from "./conversions.ts";
-import type { Backing } from "./backing.ts";
+import type { Context } from "./context.ts";
 
 /** The id in answers that concern no watch, or all watches of a stream. */
 const noWatch = -1;
@@ -50,14 +50,13 @@ interface Usage {
   sizeBytes: number;
 }
 
-export function watchMethods(backing: Backing, feed: Feed, progressMs = defaultProgressMs): readonly Method[] {
+export function watchMethods(context: Context, progressMs = defaultProgressMs): readonly Method[] {
   const usages = new WeakMap<Peer, Usage>();
-  const starts = new StartRevisions(backing);
   return [
     stream("/etcdserverpb.Watch/Watch", ["/v3/watch"], WatchRequest, WatchResponse, async (requests, send, call) => {
       const usage = usages.get(call.peer) ?? { sizeBytes: 0 };
       usages.set(call.peer, usage);
-      const watches = new WatchStream(backing, feed, starts, send, call, usage);
+      const watches = new WatchStream(context, send, call, usage);
       const ticking = setInterval(() => void watches.tellProgress(), Math.min(progressMs, maxTimerMs));
       try {
         // The client may have sent all its requests, but still wants to receive changes.
@@ -74,9 +73,8 @@ export function watchMethods(backing: Backing, feed: Feed, progressMs = defaultP
 }
 
 class WatchStream {
-  readonly #backing: Backing;
+  readonly #context: Context;
   readonly #feed: Feed;
-  readonly #starts: StartRevisions;
   readonly #send: Send<Draft<typeof WatchResponse>>;
   readonly #call: Call;
   readonly #usage: Usage;
@@ -96,17 +94,9 @@ class WatchStream {
   #isTellingProgress = false;
   #isClosed = false;
 
-  constructor(
-    backing: Backing,
-    feed: Feed,
-    starts: StartRevisions,
-    send: Send<Draft<typeof WatchResponse>>,
-    call: Call,
-    usage: Usage,
-  ) {
-    this.#backing = backing;
-    this.#feed = feed;
-    this.#starts = starts;
+  constructor(context: Context, send: Send<Draft<typeof WatchResponse>>, call: Call, usage: Usage) {
+    this.#context = context;
+    this.#feed = context.feed;
     this.#send = send;
     this.#call = call;
     this.#usage = usage;
@@ -142,11 +132,14 @@ class WatchStream {
   async #createAfter(earlier: Promise<void>, request: Message<typeof WatchCreateRequest>): Promise<void> {
     this.#creating += 1;
     try {
-      const { start_revision: start, prev_kv: wantsPrevious } = request;
-      const reached = this.#starts.find(start, this.#call).then((revision) => this.#feed.reach(revision));
-      const checked = wantsPrevious && start > 1 && this.#backing.isCompacted(start - 1, this.#call);
-      const [isPastCompacted] = await Promise.all([checked, earlier, reached]);
-      await this.#create(request, isPastCompacted);
+      // As in etcd, a watch begins at the revision of its own member, so it needs no majority.
+      const reached = asked(this.#context.store.status(readOptionsOf(this.#call, true))).then(async (status) => {
+        await this.#feed.reach(status.revision);
+        return status;
+      });
+      const [{ compacted }] = await Promise.all([reached, earlier]);
+      const { start_revision: start } = request;
+      await this.#create(request, start > 1 && start - 1 < compacted);
     } finally {
       this.#creating -= 1;
     }
@@ -170,7 +163,7 @@ class WatchStream {
       // Otherwise, the keys would keep everything in memory that was received with them.
       { ...request, key: new Uint8Array(request.key), range_end: new Uint8Array(request.range_end) },
       start === 0 ? position + 1 : start,
-      { backing: this.#backing, feed: this.#feed },
+      this.#context,
       {
         send: (answer, revision) =>
           watcher.request.fragment && answer.length > maxFragmentBytes
@@ -201,7 +194,7 @@ class WatchStream {
 
   async #accessRefusal({ key, range_end: end }: Message<typeof WatchCreateRequest>): Promise<string | undefined> {
     try {
-      const caller = await this.#backing.access.of(this.#call);
+      const caller = await this.#context.access.of(this.#call);
       caller.requireRead(keyRange({ key: key.length === 0 ? Uint8Array.of(0) : key, range_end: end }));
       return undefined;
     } catch (failure) {
@@ -229,11 +222,10 @@ class WatchStream {
   }
 
   #fail(watcher: Watcher, failure: unknown): void {
-    const oldest = compactedAt(failure);
-    if (oldest === undefined) return this.#failed.reject(grpcErrorOf(failure));
+    if (!isRefusal(failure, "compacted")) return this.#failed.reject(grpcErrorOf(failure));
     this.#remove(watcher);
     if (this.#compacted.size < maxCompacted) this.#compacted.add(watcher.id);
-    void this.#write(0, { watch_id: watcher.id, canceled: true, compact_revision: oldest });
+    void this.#write(0, { watch_id: watcher.id, canceled: true, compact_revision: failure.revision });
   }
 
   /** Sends one progress notification for all watches, when each of them has sent all changes up to that point. */
@@ -245,7 +237,7 @@ class WatchStream {
       // A request that arrives meanwhile may follow a later write, so it needs a new answer.
       while (this.#isProgressWanted && !this.#isClosed) {
         this.#isProgressWanted = false;
-        await this.#feed.reach(await this.#backing.revision(this.#call));
+        await this.#feed.reach(await this.#context.revision(this.#call));
         const watchers = [...this.#watchers.values()];
         this.#isProgressWanted ||= watchers.some(({ isAhead }) => isAhead);
         const areCurrent = watchers.every(({ isCurrent }) => isCurrent);
@@ -266,7 +258,7 @@ class WatchStream {
     if (!isWanted || this.#isTellingProgress) return;
     this.#isTellingProgress = true;
     try {
-      if (!(await this.#backing.leader.isPresent())) return;
+      if (!(await this.#context.leader.isPresent())) return;
       for (const watcher of this.#watchers.values()) {
         if (watcher.request.progress_notify && watcher.isCurrent && !watcher.isBusy) {
           // Otherwise the same first watches would fill the buffer each time.
@@ -285,7 +277,7 @@ class WatchStream {
     revision: number,
     isShared = false,
   ): Promise<void> | undefined {
-    const header = this.#backing.header(revision);
+    const header = this.#context.header(revision);
     const parts = request.fragment ? [...split(events, maxFragmentBytes)] : [events];
     for (const part of parts)
       void this.#answer({ header, watch_id: id, fragment: part !== parts.at(-1) }, part, isShared);
@@ -293,7 +285,7 @@ class WatchStream {
   }
 
   #write(revision: number, response: Draft<typeof WatchResponse>): Promise<void> | undefined {
-    return this.#answer({ ...response, header: this.#backing.header(revision) });
+    return this.#answer({ ...response, header: this.#context.header(revision) });
   }
 
   #answer(response: Draft<typeof WatchResponse>, rest?: Buffer, isShared = false): Promise<void> | undefined {

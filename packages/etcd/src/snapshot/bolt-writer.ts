@@ -2,7 +2,7 @@
  * Writes a bbolt database from its beginning to its end. The layout of all pages is planned first, because the first
  * pages refer to the last ones.
  */
-import { inSteps } from "../in-steps.ts";
+import { inSteps } from "../scheduler.ts";
 import {
   bucketBytes,
   elementBytes,

@@ -1,13 +1,7 @@
 /** Reads a whole store as etcd's messages `KeyValue`, for snapshots and hashes. */
-import { forwarded, type EncodedRecords } from "@synod/client/internal";
-import { KeyValue } from "../messages/kv.ts";
-import { encode } from "../protobuf/encode.ts";
-import { cancelled } from "../services/asking.ts";
-import { keyValueOf } from "../services/conversions.ts";
+import type { EncodedRecords } from "@synod/store/internal";
 import { putFields, recordSize } from "../services/encode-records.ts";
-import { steps } from "../step-queue.ts";
-import type { CallOptions, KeyRecord } from "../store.ts";
-import { pagesOf, type ReadableStore } from "./read-store.ts";
+import type { ReadOptions, Store } from "../store.ts";
 
 export interface EncodedKeys {
   /** The messages, one after the other and without their lengths. */
@@ -19,42 +13,18 @@ export interface EncodedKeys {
   readonly lastKey: Uint8Array | undefined;
 }
 
-/** All keys in order, at a given revision or now. They come from the node's own replica, unless it is behind. */
+/** All keys in order, at a given revision or now. */
 export async function* encodedPagesOf(
-  source: ReadableStore,
-  options?: CallOptions,
+  store: Store,
+  options?: ReadOptions,
   at?: number,
 ): AsyncGenerator<{ readonly revision: number; readonly keys: EncodedKeys }, void> {
-  const { internals } = source;
-  if (internals === undefined) {
-    for await (const { revision, records } of pagesOf(source, options, at))
-      yield { revision, keys: encodeKeys(records) };
-    return;
-  }
   const all = { key: Uint8Array.of(0), end: Uint8Array.of(0), revision: at };
-  const asking = internals.hasLocalReplica ? forwarded({ ...options }) : options;
-  for await (const { revision, records } of internals.convertedPages(all, convertKeys, asking)) {
+  for await (const { revision, records } of store.pages(all, encodeKeys, options))
     yield { revision: at ?? revision, keys: records };
-    if (!internals.hasLocalReplica) continue;
-    // That replica answers at once, so nothing else would pause or end the reading.
-    await steps.wait();
-    if (options?.signal?.aborted === true) throw cancelled();
-  }
 }
 
-export function encodeKeys(records: readonly KeyRecord[]): EncodedKeys {
-  const messages = records.map((record) => encode(KeyValue, keyValueOf(record)));
-  return {
-    bytes: Buffer.concat(messages),
-    sizes: messages.map(({ length }) => length),
-    revisions: records.map(({ modRevision }) => modRevision),
-    leases: records.map(({ lease }) => lease).filter((lease) => lease !== 0n),
-    lastKey: records.at(-1)?.key,
-  };
-}
-
-/** The same without an object for each record. */
-function convertKeys(records: EncodedRecords): EncodedKeys {
+function encodeKeys(records: EncodedRecords): EncodedKeys {
   const sizes: number[] = [];
   const revisions: number[] = [];
   const leases: bigint[] = [];

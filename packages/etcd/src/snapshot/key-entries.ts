@@ -2,7 +2,7 @@
  * Keys in the format of etcd, sorted by the revision of their last change. A store may have millions of keys, so their
  * bytes are collected in large buffers.
  */
-import { inSteps } from "../in-steps.ts";
+import { inSteps } from "../scheduler.ts";
 import { free } from "../protobuf/answer-parts.ts";
 import type { Entries } from "./bolt-writer.ts";
 import type { EncodedKeys } from "./encoded-keys.ts";

@@ -1,7 +1,7 @@
 /** The bucket of leases. There can be as many leases as keys, so each is encoded only when its page needs it. */
-import { inSteps } from "../in-steps.ts";
+import { inSteps } from "../scheduler.ts";
 import { encode } from "../protobuf/encode.ts";
-import type { CallOptions, EtcdStore } from "../store.ts";
+import type { ReadOptions, Store } from "../store.ts";
 import type { Entries } from "./bolt-writer.ts";
 import { leasesOf } from "./read-store.ts";
 import { StoredLease } from "./schema.ts";
@@ -9,7 +9,7 @@ import { StoredLease } from "./schema.ts";
 const idBytes = 8;
 
 /** @param ids the leases of the keys in the snapshot, which may have ended since; the store's other leases are added */
-export async function readLeaseEntries(store: EtcdStore, ids: Set<bigint>, options?: CallOptions): Promise<Entries> {
+export async function readLeaseEntries(store: Store, ids: Set<bigint>, options?: ReadOptions): Promise<Entries> {
   const listed = await store.leases(options);
   await inSteps(listed.length, (index) => ids.add(listed[index] ?? 0n));
   const sorted = new BigUint64Array(ids.size);

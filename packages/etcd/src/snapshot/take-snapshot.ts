@@ -2,18 +2,17 @@
  * Writes a store as a snapshot with which an etcd can start. It contains the keys at one revision, with leases and
  * accounts. Earlier revisions are missing, as if they were compacted.
  */
-import { Access } from "../auth/access.ts";
 import type { Accounts } from "../auth/accounts.ts";
+import { KnownAccounts } from "../auth/known-accounts.ts";
 import { KeyValue } from "../messages/kv.ts";
 import { free } from "../protobuf/answer-parts.ts";
 import { encode } from "../protobuf/encode.ts";
-import type { CallOptions, EtcdStore } from "../store.ts";
+import { isRefusal, storeOf, type CallOptions, type EtcdStore, type ReadOptions, type Store } from "../store.ts";
 import { boltFile, entriesOf, joined, type Entries } from "./bolt-writer.ts";
 import { withChecksum } from "./checksum.ts";
 import { encodedPagesOf } from "./encoded-keys.ts";
 import { KeyEntries } from "./key-entries.ts";
 import { readLeaseEntries } from "./lease-entries.ts";
-import { readable, refusalOf, type ReadableStore } from "./read-store.ts";
 import {
   authKey,
   buckets,
@@ -44,32 +43,28 @@ export interface Snapshot {
 /** Gives the accounts, and the revision of the keys that belong to them; without one, the present keys do. */
 type AccountSource = () => Promise<{ readonly accounts: Accounts; readonly revision?: number }>;
 
-export function takeSnapshot(store: EtcdStore, accounts: Accounts, options?: CallOptions): Promise<Snapshot> {
-  return snapshotOf(readable(store), async () => ({ accounts }), options);
+export async function takeSnapshot(store: EtcdStore, accounts: Accounts, options?: CallOptions): Promise<Snapshot> {
+  return snapshotOf(storeOf(store), async () => ({ accounts }), options);
 }
 
 /** A snapshot with the store's own accounts. */
-export function exportSnapshot(store: EtcdStore): Promise<Snapshot> {
-  const access = new Access(store);
-  return snapshotOf(readable(store), () => access.withRevision()).finally(() => access.close());
+export function exportSnapshot(client: EtcdStore): Promise<Snapshot> {
+  const store = storeOf(client);
+  return snapshotOf(store, () => new KnownAccounts(store).withRevision());
 }
 
-export async function snapshotOf(
-  source: ReadableStore,
-  readAccounts: AccountSource,
-  options?: CallOptions,
-): Promise<Snapshot> {
+export async function snapshotOf(store: Store, readAccounts: AccountSource, options?: ReadOptions): Promise<Snapshot> {
   for (let readings = 1; ; readings++) {
     const { accounts, revision: wanted } = await readAccounts();
     const keys = new KeyEntries();
     try {
       // A busy store without history loses each revision before it is read. Its snapshot gets slightly later keys.
       const at = readings < maxReadings ? wanted : undefined;
-      const { entries, count, leases, revision } = await readKeys(source, keys, options, at);
+      const { entries, count, leases, revision } = await readKeys(store, keys, options, at);
       const file = await boltFile(
         new Map<string, Entries>([
           [buckets.keys, entries],
-          [buckets.leases, await readLeaseEntries(source.store, leases, options)],
+          [buckets.leases, await readLeaseEntries(store, leases, options)],
           [buckets.meta, metaOf(revision)],
           ...accountBuckets(accounts),
           ...otherBuckets.map((name) => [name, entriesOf([])] as const),
@@ -78,7 +73,7 @@ export async function snapshotOf(
       return { revision, keys: count, ...withChecksum({ ...file, pages: closing(keys, file.pages) }) };
     } catch (failure) {
       keys.close();
-      if (refusalOf(failure) !== "compacted" || readings === maxReadings) throw failure;
+      if (!isRefusal(failure, "compacted") || readings === maxReadings) throw failure;
     }
   }
 }
@@ -92,7 +87,7 @@ function* closing(keys: KeyEntries, pages: Iterable<Buffer>): Generator<Buffer, 
   }
 }
 
-async function readKeys(store: ReadableStore, keys: KeyEntries, options?: CallOptions, at?: number) {
+async function readKeys(store: Store, keys: KeyEntries, options?: ReadOptions, at?: number) {
   const leases = new Set<bigint>();
   // A new store has revision 1 without any change.
   let [revision, lastChange] = [1, 1];

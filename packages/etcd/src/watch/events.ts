@@ -1,7 +1,8 @@
 /** The events of one revision, for all watches that get the same changes. Each form of them is encoded once. */
+import type { ResponseHeader } from "../messages/kv.ts";
 import { WatchResponse } from "../messages/watch.ts";
 import { encode } from "../protobuf/encode.ts";
-import type { Backing } from "../services/backing.ts";
+import type { Draft } from "../protobuf/message.ts";
 import type { KeyChange, RevisionChanges } from "../store.ts";
 import { encodeChanges, type EventFilter } from "./encode-events.ts";
 
@@ -18,12 +19,12 @@ export class Events implements RevisionChanges {
   }
 
   /** The header and then the events of a `WatchResponse`; empty if the filter leaves no event. Its bytes must not change. */
-  answer(filter: EventFilter, backing: Backing): Buffer {
+  answer(filter: EventFilter, context: { header(revision: number): Draft<typeof ResponseHeader> }): Buffer {
     const bits = (filter.hasPuts ? 0 : 4) | (filter.hasDeletes ? 0 : 2) | (this.revision < filter.previousFrom ? 0 : 1);
     const kept = this.#answers[bits];
     const known = kept instanceof WeakBuffer ? kept.deref() : kept;
     if (known !== undefined) return known;
-    const answer = encodeChanges(this, filter, encode(WatchResponse, { header: backing.header(this.revision) }));
+    const answer = encodeChanges([this], filter, encode(WatchResponse, { header: context.header(this.revision) }));
     this.#answers[bits] = this.#isReleased ? new WeakBuffer(answer) : answer;
     return answer;
   }

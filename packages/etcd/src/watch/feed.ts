@@ -1,33 +1,22 @@
 /**
- * Receives the changes of the store once, and distributes them to all watches. So the load of the store does not depend
- * on the number of watches. It requests only the smallest range of keys that contains all watches, so that writes of
- * other keys cost nothing. A watch that falls too far behind leaves, and later reads the missed changes from the
- * store.
+ * The cursor that all watches share once they have caught up. So the load of the store does not depend on the number of watches. It
+ * reads only the smallest range of keys that contains them all. A watch that falls too far behind leaves, and uses its own cursor again.
  */
+import type { Signal } from "@synod/client/internal";
 import { Semaphore } from "async-mutex";
-import { continued, pushed } from "@synod/client/internal";
-import { setTimeout } from "node:timers/promises";
-import type { Backing } from "../services/backing.ts";
-import { grpcErrorOf, revisionOnly } from "../services/asking.ts";
-import { contains, isSameRange, rangeOfAll, type WholeRange } from "../ranges.ts";
-import { StepQueue } from "../step-queue.ts";
-import type { EtcdStore, RevisionChanges } from "../store.ts";
+import { CloseSignal } from "../close-signal.ts";
+import { etcdError } from "../errors.ts";
+import { contains, rangeOfAll, type WholeRange } from "../ranges.ts";
+import { scheduler } from "../scheduler.ts";
+import { isRefusal, type KeyRange, type RevisionChanges, type Store } from "../store.ts";
 import { Backlogs } from "./backlogs.ts";
+import { readChanges, type Cursor } from "./cursor.ts";
 import { Followers, type Follower } from "./followers.ts";
 
-/** How long to wait after an error before the store is asked again, in milliseconds. */
-const retryMs = 200;
-/** How old the position of the feed may become while only other keys change, in milliseconds. */
-const progressMs = 1000;
-/** All watches of a full socket may have to catch up. More reads would overload the client of the store, which serves all other calls, too. */
+/** All watches of a full socket may have to catch up, and each keeps a page in memory. */
 const maxPastReads = 32;
-/**
- * After a watch has left, the feed narrows its range once it has received as many changes as it has watches, and at least this many.
- * A progress report counts as this many changes.
- */
+/** After a watch has left, the feed narrows its range once it has read as many changes as it has watches, and at least this many. */
 const minWideChanges = 1000;
-/** Fewer events take too little time to be worth reading the clock. */
-const maxUntimedEvents = 1000;
 
 interface Needs {
   /** The smallest range that contains all watches. */
@@ -36,158 +25,176 @@ interface Needs {
   readonly hasPrevious: boolean;
 }
 
-/** The present request for changes. */
-interface Subscription extends Needs {
-  readonly changes: ReturnType<EtcdStore["changes"]>;
-  readonly ending: AbortController;
-}
-
 export class Feed {
   readonly backlogs = new Backlogs();
   readonly pastReads = new Semaphore(maxPastReads);
-  readonly #backing: Backing;
-  readonly #closing = new AbortController();
+  readonly #store: Store;
   readonly #followers = new Followers();
   readonly #waiting = new Set<{ readonly revision: number; readonly resolve: () => void }>();
-  readonly #steps = new StepQueue(20);
-  /** An upper bound for the events since the feed last read the clock. */
-  #untimedEvents = 0;
   #position = 0;
   #isRunning = false;
-  #subscription: Subscription | undefined;
+  #isClosed = false;
+  /** Ends the present read if it waits for a change. */
+  #wait: CloseSignal | undefined;
   /** What the watches need together. It may be too much if watches have left since it was determined. */
   #needs: Needs | undefined;
-  /** The changes that were received since a watch left; undefined if none has left since the range was narrowed. */
+  /** The changes that were read since a watch left; undefined if none has left since the range was narrowed. */
   #wideChanges: number | undefined;
 
-  constructor(backing: Backing) {
-    this.#backing = backing;
+  constructor(store: Store) {
+    this.#store = store;
   }
 
   /** The revision up to which every watch has received all changes. */
-  get isReadingPast(): boolean {
-    return this.pastReads.getValue() < maxPastReads;
-  }
-
   get position(): number {
     return this.#position;
   }
 
-  /** Resolves when the feed has reached the revision. */
+  /** Resolves when the feed has reached a revision that the store has answered. */
   async reach(revision: number): Promise<void> {
-    if (this.#position >= revision || this.#closing.signal.aborted) return;
-    if (this.#followers.size === 0 || this.#isUnchangedThrough(revision)) return this.#arrive(revision);
+    if (this.#position >= revision) return;
+    if (!this.#isRunning) return this.#arrive(revision);
     const arrived = new Promise<void>((resolve) => this.#waiting.add({ revision, resolve }));
-    // The revision may have changed only other keys, of which the store does not report.
-    this.#subscription?.changes.requestProgress();
+    // The revision may have changed only other keys.
+    this.#endWait();
     await arrived;
   }
 
   /** The watch receives every change after the present position. */
   join(follower: Follower): void {
+    if (this.#isClosed) return follower.failed(etcdError("stopped"));
     this.#followers.add(follower);
-    this.#needs = withFollower(this.#needs, follower);
-    if (this.#subscription !== undefined && !covers(this.#subscription, follower)) this.#endSubscription();
-    if (this.#isRunning) return;
-    this.#isRunning = true;
-    void this.#run();
+    const before = this.#needs;
+    this.#needs = withFollower(before, follower);
+    if (this.#needs !== before) this.#endWait();
+    if (!this.#isRunning) void this.#run();
   }
 
   leave(follower: Follower): void {
     this.#followers.delete(follower);
     this.#wideChanges ??= 0;
+    if (this.#followers.size === 0) this.#endWait();
+  }
+
+  /** The changes of a range until the signal fires, for calls that wait for a lock or follow an election. */
+  async *changes({
+    signal,
+    ...cursor
+  }: Cursor & { readonly signal?: Signal | undefined }): AsyncGenerator<RevisionChanges, void> {
+    try {
+      for (let { from } = cursor, isContinued = false; signal?.aborted !== true; isContinued = true) {
+        const { revisions, through } = await readChanges(
+          this.#store,
+          { ...cursor, from, isContinued },
+          { ...(signal && { signal }) },
+        );
+        yield* revisions;
+        from = await this.#nextChange(cursor, through, signal);
+      }
+    } catch (failure) {
+      if (signal?.aborted !== true) throw failure;
+    }
+  }
+
+  /** Waits until a range may have changed after `through`, or the signal fires. Resolves with the revision at which to read on. */
+  async #nextChange({ key, end }: KeyRange, through: number, signal: Signal | undefined): Promise<number> {
+    await this.reach(through);
+    if (this.#position > through || signal?.aborted === true) return through + 1;
+    const { promise, resolve, reject } = Promise.withResolvers<number>();
+    const follower: Follower = { key, end, take: ({ revision }) => resolve(revision), missed: resolve, failed: reject };
+    const giveUp = (): void => resolve(through + 1);
+    signal?.addEventListener("abort", giveUp);
+    this.join(follower);
+    try {
+      return await promise;
+    } finally {
+      signal?.removeEventListener("abort", giveUp);
+      this.leave(follower);
+    }
   }
 
   close(): void {
-    this.#closing.abort();
-    this.#endSubscription();
-    for (const { resolve } of this.#waiting) resolve();
-    this.#waiting.clear();
+    this.#isClosed = true;
+    this.#fail(etcdError("stopped"));
   }
 
   /** Runs as long as there are watches. */
   async #run(): Promise<void> {
-    const { signal } = this.#closing;
-    while (this.#needs !== undefined && this.#followers.size > 0 && !signal.aborted) {
+    this.#isRunning = true;
+    while (this.#needs !== undefined && this.#followers.size > 0) {
+      const signal = new CloseSignal();
       try {
-        const subscription = this.#subscribe(this.#needs);
-        for await (const changes of subscription.changes) {
-          // After the end, changes may be missing that a new watch needs. The next subscription reports them again.
-          if (subscription.ending.signal.aborted) break;
-          await this.#tellAndPace(changes);
-        }
-        if (!subscription.ending.signal.aborted) await this.#recover({ isCompacted: false });
+        await this.#advance(this.#needs, signal);
       } catch (failure) {
-        if (!signal.aborted) await this.#recover({ isCompacted: grpcErrorOf(failure).reason === "compacted" });
+        if (isRefusal(failure, "compacted")) this.#skipTo(failure.revision);
+        else if (!signal.aborted) this.#fail(failure);
       }
+      await scheduler.wait("events");
     }
     this.#isRunning = false;
-    this.#subscription = this.#needs = undefined;
+    this.#needs = undefined;
     // Without watches, no change has to be distributed any more.
     this.#arrive([...this.#waiting].reduce((last, { revision }) => Math.max(last, revision), 0));
   }
 
-  /** Whether the node's own replica knows that no watched key has changed between the position and this revision. */
-  #isUnchangedThrough(revision: number): boolean {
-    // Otherwise each of many new watches would read the same changes.
-    if (this.#needs === undefined || this.#waiting.size > 0) return false;
-    const from = { slot: this.#position + 1, index: 0 };
-    const page = this.#backing.internals?.localChanges({ ...this.#needs.range, from, isContinued: true });
-    return page?.changes.length === 0 && page.through >= revision;
+  /** Reads the next changes, and distributes them. */
+  async #advance(needs: Needs, signal: CloseSignal): Promise<void> {
+    const mayWait = this.#waiting.size === 0;
+    this.#wait = mayWait ? signal : undefined;
+    const cursor = {
+      ...needs.range,
+      previous: needs.hasPrevious,
+      from: this.#position + 1,
+      isContinued: true,
+      mayWait,
+    };
+    const { revisions, through } = await readChanges(this.#store, cursor, { signal });
+    let count = 0;
+    for (const changes of revisions) {
+      if (!scheduler.admits("events")) await scheduler.wait("events");
+      // Changes may be missing that a new watch needs, so they are read again.
+      if (this.#needs !== needs) return;
+      this.#tell(changes);
+      count += changes.changes.length;
+    }
+    if (this.#needs !== needs) return;
+    this.#arrive(through);
+    // A read without changes shows that the feed has time.
+    this.#narrowAfter(count || minWideChanges);
   }
 
-  #subscribe({ range, hasPrevious }: Needs): Subscription {
-    const ending = new AbortController();
-    const wanted = { ...range, from: this.#position + 1, previous: hasPrevious, progressMs, signal: ending.signal };
-    const take = (changes: RevisionChanges) => (ending.signal.aborted ? undefined : this.#tellAndPace(changes));
-    const changes = this.#backing.store.changes(pushed(continued(wanted), take));
-    if (this.#waiting.size > 0) changes.requestProgress();
-    this.#subscription = { range, hasPrevious, changes, ending };
-    return this.#subscription;
-  }
-
-  #endSubscription(): void {
-    this.#subscription?.ending.abort();
-    this.#subscription = undefined;
-  }
-
-  /** Continues at its position, or now if the changes after its position were compacted. */
-  async #recover({ isCompacted }: { readonly isCompacted: boolean }): Promise<void> {
-    const { signal } = this.#closing;
-    await setTimeout(retryMs, undefined, { signal, ref: false }).catch(() => undefined);
-    if (!isCompacted) return;
-    const now = await this.#backing.store.range(revisionOnly).catch(() => undefined);
-    if (now === undefined) return;
-    const from = this.#position + 1;
-    this.#arrive(now.revision);
-    for (const follower of this.#followers.all()) follower.missed(from);
-  }
-
-  /** Returns a promise if other work must run before the next revision. Many revisions for many watches would cause an election. */
-  #tellAndPace(changes: RevisionChanges): Promise<void> | undefined {
-    this.#tell(changes);
-    this.#untimedEvents += this.#followers.size;
-    if (this.#untimedEvents < maxUntimedEvents) return undefined;
-    this.#untimedEvents = 0;
-    return this.#steps.admitsAtOnce() ? undefined : this.#steps.wait();
+  #endWait(): void {
+    this.#wait?.abort();
+    this.#wait = undefined;
   }
 
   #tell(changes: RevisionChanges): void {
     this.#arrive(changes.revision);
-    if (changes.changes.length > 0) {
-      this.#followers.tell(changes);
-      this.backlogs.fit(changes);
-    } else if (this.#waiting.size > 0) this.#subscription?.changes.requestProgress();
-    if (this.#wideChanges === undefined) return;
-    this.#wideChanges += changes.changes.length || minWideChanges;
-    if (this.#wideChanges >= Math.max(minWideChanges, this.#followers.size)) this.#narrow();
+    this.#followers.tell(changes);
+    this.backlogs.fit(changes);
   }
 
-  /** Stops requesting what only former watches needed. It examines every watch, so the more there are, the less often it is called. */
-  #narrow(): void {
+  /** The changes after the position were compacted. Each watch finds out by itself whether it needed them. */
+  #skipTo(oldest: number): void {
+    const from = this.#position + 1;
+    this.#arrive(oldest - 1);
+    for (const follower of this.#followers.all()) follower.missed(from);
+  }
+
+  #fail(failure: unknown): void {
+    for (const follower of this.#followers.all()) {
+      this.leave(follower);
+      follower.failed(failure);
+    }
+  }
+
+  /** Stops reading what only former watches needed. It examines every watch, so the more there are, the less often it does. */
+  #narrowAfter(changes: number): void {
+    if (this.#wideChanges === undefined) return;
+    this.#wideChanges += changes;
+    if (this.#wideChanges < Math.max(minWideChanges, this.#followers.size)) return;
     this.#wideChanges = undefined;
     this.#needs = this.#followers.all().reduce(withFollower, undefined);
-    if (!areSame(this.#needs, this.#subscription)) this.#endSubscription();
   }
 
   #arrive(revision: number): void {
@@ -195,8 +202,7 @@ export class Feed {
     for (const waiter of this.#waiting) {
       if (waiter.revision > this.#position) continue;
       this.#waiting.delete(waiter);
-      // This runs after the changes of this turn were distributed.
-      queueMicrotask(waiter.resolve);
+      waiter.resolve();
     }
   }
 }
@@ -205,10 +211,6 @@ function withFollower(needs: Needs | undefined, follower: Follower): Needs | und
   if (needs !== undefined && covers(needs, follower)) return needs;
   const range = rangeOfAll(needs === undefined ? [follower] : [needs.range, follower]);
   return range && { range, hasPrevious: needs?.hasPrevious === true || follower.wantsPrevious === true };
-}
-
-function areSame(one: Needs | undefined, other: Needs | undefined): boolean {
-  return one?.hasPrevious === other?.hasPrevious && isSameRange(one?.range, other?.range);
 }
 
 function covers({ range, hasPrevious }: Needs, follower: Follower): boolean {

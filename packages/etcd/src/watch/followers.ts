@@ -2,7 +2,7 @@
  * Finds the watches for a changed key. A range is kept under the beginning that all its keys share, so only the ranges under
  * a beginning of the changed key are examined one by one.
  */
-import { sharedStart } from "@synod/client/internal";
+import { sharedStart } from "@synod/store/internal";
 import { isWithin } from "../ranges.ts";
 import type { KeyChange, RevisionChanges } from "../store.ts";
 import { Events } from "./events.ts";
@@ -17,6 +17,8 @@ export interface Follower {
   take(events: Events): void;
   /** The changes from this revision on were missed. The watch must read them from the store. */
   missed(from: number): void;
+  /** The store gives no more changes. */
+  failed(failure: unknown): void;
 }
 
 /** The watches of the same keys. They share one list of changes. */

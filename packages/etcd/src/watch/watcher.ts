@@ -1,19 +1,24 @@
 /**
- * One watch of a stream. It receives new changes from the feed, and keeps a few of them while its client is busy. It reads earlier
- * changes, and those of a longer pause, from the store. So little must be stored for slow clients.
+ * One watch of a stream. It reads the log of changes with its own cursor until it has reached the feed, and then follows that. While
+ * its client is busy, it keeps a few changes. After a longer pause it reads them again, so little must be stored for slow clients.
  */
 import type { Semaphore } from "async-mutex";
-import { etcdError } from "../errors.ts";
+import { CloseSignal } from "../close-signal.ts";
 import type { WatchCreateRequest } from "../messages/watch.ts";
 import type { Message } from "../protobuf/message.ts";
-import { grpcErrorOf } from "../services/asking.ts";
-import type { Backing } from "../services/backing.ts";
-import { steps } from "../step-queue.ts";
-import { maxPastBytes, type EventFilter } from "./encode-events.ts";
+import { scheduler } from "../scheduler.ts";
+import type { Context } from "../services/context.ts";
+import type { RevisionChanges } from "../store.ts";
+import { readChanges, type Cursor } from "./cursor.ts";
+import { bytesOf, encodeChanges, type EventFilter } from "./encode-events.ts";
 import type { Events } from "./events.ts";
 import type { Feed } from "./feed.ts";
 import type { Follower } from "./followers.ts";
-import { pastAtOnce, pastChanges, type PastRequest } from "./past.ts";
+
+/** How many bytes of earlier changes are sent in one message, unless a single revision is larger. */
+const maxPastBytes = 1024 * 1024;
+
+type WatchContext = Pick<Context, "store" | "feed" | "header">;
 
 export type WatchId = Message<typeof WatchCreateRequest>["watch_id"];
 
@@ -39,11 +44,11 @@ export class Watcher implements Follower {
   readonly request: Message<typeof WatchCreateRequest>;
   /** Whether events were sent since this was last read. */
   isBusy = false;
-  readonly #backing: Backing;
+  readonly #context: WatchContext;
   readonly #feed: Feed;
   readonly #ends: WatcherEnds;
   /** Ends the reading of earlier changes. */
-  #catchingUp: AbortController | undefined;
+  readonly #closing = new CloseSignal();
   /** The first revision that it has not received. */
   #next: number;
   /** The revision in the header of its last events. */
@@ -51,14 +56,13 @@ export class Watcher implements Follower {
   #isFollowing = false;
   /** The changes from the feed that wait for room; never empty. */
   #backlog: Events[] | undefined;
-  #isClosed = false;
   #filter: EventFilter;
 
   constructor(
     id: WatchId,
     request: Message<typeof WatchCreateRequest>,
     from: number,
-    place: { readonly backing: Backing; readonly feed: Feed },
+    context: WatchContext,
     ends: WatcherEnds,
   ) {
     this.id = id;
@@ -68,8 +72,8 @@ export class Watcher implements Follower {
     this.wantsPrevious = request.prev_kv;
     this.#next = from;
     this.#filter = filterOf(request, from);
-    this.#backing = place.backing;
-    this.#feed = place.feed;
+    this.#context = context;
+    this.#feed = context.feed;
     this.#ends = ends;
   }
 
@@ -93,15 +97,13 @@ export class Watcher implements Follower {
    */
   start(isPastCompacted = false): void {
     if (isPastCompacted) this.#filter = filterOf(this.request, this.#next + 1);
-    if (this.#next <= this.#feed.position) this.#catchUpAtOnce();
     if (this.#isClosed) return;
     if (this.#next > this.#feed.position) this.#follow();
     else void this.#catchUp(false);
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#catchingUp?.abort();
+    this.#closing.abort();
     this.#endBacklog();
     if (this.#isFollowing) this.#feed.leave(this);
   }
@@ -124,8 +126,15 @@ export class Watcher implements Follower {
     void this.#catchUp(true);
   }
 
+  failed(failure: unknown): void {
+    if (!this.#isClosed) this.#ends.failed(failure);
+  }
+
+  get #isClosed(): boolean {
+    return this.#closing.aborted;
+  }
+
   #follow(): void {
-    this.#catchingUp = undefined;
     this.#isFollowing = true;
     this.#feed.join(this);
   }
@@ -136,13 +145,13 @@ export class Watcher implements Follower {
       const [, endTurn] = await this.#ends.backlogSends.acquire();
       try {
         // With a fast client there is room again at once, and no other work would run in between.
-        if (!this.#ends.hasRoom()) await this.#ends.room().then(() => steps.wait());
+        if (!this.#ends.hasRoom()) await this.#ends.room().then(() => scheduler.wait("events"));
         const events = backlog.shift();
         if (events === undefined) return;
         if (backlog.length === 0) this.#endBacklog();
         this.#send(events);
       } catch (failure) {
-        if (!this.#isClosed) this.#ends.failed(failure);
+        this.failed(failure);
       } finally {
         endTurn();
       }
@@ -156,74 +165,66 @@ export class Watcher implements Follower {
     this.#feed.backlogs.delete(this);
   }
 
-  #missing(isContinued: boolean): PastRequest {
-    return { key: this.key, end: this.end, filter: this.#filter, from: this.#next, isContinued };
-  }
-
-  /** Most watches that resume lack only a few changes. While others need longer, this one probably does, too. */
-  #catchUpAtOnce(): void {
-    if (!this.#ends.hasRoom() || this.#feed.isReadingPast) return;
-    for (const { bytes, through } of pastAtOnce(this.#backing, this.#missing(false), this.#feed.position) ?? []) {
-      this.#next = through + 1;
-      if (bytes.length > 0) void this.#sendPast([bytes]);
-    }
-  }
-
-  /** Reads changes from the store until it has reached the feed. After `hasFollowed`, the feed still holds them. */
+  /** Reads changes from the store until it has reached the feed. After `hasFollowed`, the store still holds them. */
   async #catchUp(hasFollowed: boolean): Promise<void> {
-    const ending = (this.#catchingUp = new AbortController());
     const [, endTurn] = await this.#ends.pastReads.acquire();
     let endRead: (() => void) | undefined;
     try {
       await this.#ends.room();
       [, endRead] = await this.#feed.pastReads.acquire();
-      if (this.#isClosed) return;
-      const wanted = this.#missing(hasFollowed);
       // Like etcd, it sends earlier changes in as few answers as possible.
-      const unsent: Buffer[] = [];
+      const unsent: RevisionChanges[] = [];
       let unsentBytes = 0;
-      const flush = async (): Promise<void> => {
+      const flush = async (through: number): Promise<void> => {
         // From here on, it may wait for a slow client.
         endRead?.();
-        await this.#sendPast(unsent.splice(0));
+        await this.#sendPast(encodeChanges(unsent.splice(0), this.#filter), through);
         endTurn();
         unsentBytes = 0;
       };
-      for await (const { bytes, sizeBytes, through, isProgress } of pastChanges(this.#backing, wanted, ending)) {
-        if (unsentBytes > 0 && unsentBytes + sizeBytes > maxPastBytes) await flush();
-        if (sizeBytes > 0) unsent.push(bytes);
-        unsentBytes += sizeBytes;
-        this.#next = Math.max(this.#next, through + 1);
-        if (this.#next > this.#feed.position || isProgress === true) await flush();
-        if (this.#isClosed) return;
-        if (this.#next > this.#feed.position) return this.#follow();
+      const options = { signal: this.#closing, isLong: true };
+      for (let isContinued = hasFollowed; this.#next <= this.#feed.position; isContinued = true) {
+        const { revisions, through } = await readChanges(this.#context.store, this.#cursor(isContinued), options);
+        for (const each of revisions) {
+          const sizeBytes = each.changes.reduce((sum, change) => sum + bytesOf(change), 0);
+          if (unsentBytes > 0 && unsentBytes + sizeBytes > maxPastBytes) await flush(each.revision - 1);
+          unsent.push(each);
+          unsentBytes += sizeBytes;
+        }
+        this.#next = through + 1;
+        if (this.#next > this.#feed.position) await flush(through);
       }
-      throw etcdError("stopped");
+      if (!this.#isClosed) this.#follow();
     } catch (failure) {
-      if (!this.#isClosed) this.#ends.failed(failure);
+      this.failed(failure);
     } finally {
       endRead?.();
       endTurn();
     }
   }
 
+  #cursor(isContinued: boolean): Cursor {
+    const { hasPuts, hasDeletes } = this.#filter;
+    const only = hasPuts ? (hasDeletes ? undefined : "put") : "delete";
+    return { key: this.key, end: this.end, from: this.#next, previous: this.wantsPrevious, only, isContinued };
+  }
+
   #send(events: Events): void {
     const { revision } = events;
     this.#next = Math.max(this.#next, revision + 1);
-    const answer = events.answer(this.#filter, this.#backing);
+    const answer = events.answer(this.#filter, this.#context);
     if (answer.length === 0 || this.#isClosed) return;
     this.isBusy = true;
     this.#sentAt = revision;
     void this.#ends.send(answer, revision);
   }
 
-  #sendPast(parts: readonly Buffer[]): Promise<void> | undefined {
-    const first = parts[0];
-    if (first === undefined || this.#isClosed) return undefined;
+  #sendPast(events: Buffer, through: number): Promise<void> | undefined {
+    if (events.length === 0 || this.#isClosed) return undefined;
     this.isBusy = true;
     // etcd's gRPC proxy takes the header for the progress of the watch, and would skip the events up to the store's revision.
-    this.#sentAt = this.#next - 1;
-    return this.#ends.sendPast(parts.length === 1 ? first : Buffer.concat(parts), this.#sentAt);
+    this.#sentAt = through;
+    return this.#ends.sendPast(events, through);
   }
 }
 
@@ -233,11 +234,4 @@ function filterOf({ filters, prev_kv }: Message<typeof WatchCreateRequest>, prev
     hasDeletes: !filters.includes("NODELETE"),
     previousFrom: prev_kv ? previousFrom : Infinity,
   };
-}
-
-/** The oldest revision that can still be watched; undefined when the watch failed for another reason. */
-export function compactedAt(failure: unknown): number | undefined {
-  const { revision } = Object(failure) as { readonly revision?: unknown };
-  const isCompacted = grpcErrorOf(failure).reason === "compacted";
-  return isCompacted && typeof revision === "number" ? revision : undefined;
 }

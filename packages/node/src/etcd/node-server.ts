@@ -1,7 +1,8 @@
 /** The server for clients of etcd, as a service in a node's state thread. */
-import { KeyValueClient, type RemoteCluster } from "@synod/client";
-import { connectWith, generationOf } from "@synod/client/internal";
+import type { Connection, RemoteCluster } from "@synod/client";
+import { connectWith, generationOf, SessionStore } from "@synod/client/internal";
 import { clusterSource, EtcdServer, type ClusterSource, type EtcdServerOptions, type ServedAddress } from "@synod/etcd";
+import { ReplicaStore, Store } from "@synod/etcd/internal";
 import type { Place, TlsKeys } from "@synod/transports/network";
 import { oneFullHandshake, RenewableKeys, showPlace, trustAnchorsOf } from "@synod/transports/internal/network";
 import type { Remote } from "comlink";
@@ -103,7 +104,9 @@ class NodeServer {
   readonly #cluster: RemoteCluster;
   readonly #source: ClusterSource;
   readonly #main: Remote<ServerMain>;
-  readonly #clients: readonly [KeyValueClient, KeyValueClient];
+  /** The second one is for leases. */
+  readonly #connections: readonly [Connection, Connection];
+  readonly #store: Store;
   #server: EtcdServer | undefined;
 
   constructor(
@@ -120,7 +123,10 @@ class NodeServer {
     this.#source = sourceOf(cluster, local, plan, main);
     this.#main = main;
     this.judge = new ClientJudge(own, this.#shown);
-    this.#clients = [new KeyValueClient(local.connect()), new KeyValueClient(local.connect())];
+    this.#connections = [local.connect(), local.connect()];
+    const sessions = new SessionStore(...this.#connections);
+    // If the protocol has no revisions, the sessions refuse each call with that reason.
+    this.#store = new Store(this.#connections[0].hasRevisions ? new ReplicaStore(sessions, local.replica) : sessions);
     setInterval(() => local.admitStrangers(!this.#shown?.authority && this.#server?.hasLoginsOff === true), 50).unref();
   }
 
@@ -151,7 +157,7 @@ class NodeServer {
 
   async close(): Promise<void> {
     await this.#server?.close();
-    for (const client of this.#clients) client.close();
+    for (const connection of this.#connections) connection.close();
     await this.#cluster.close();
   }
 
@@ -159,11 +165,9 @@ class NodeServer {
     const { config, settings } = this.#plan;
     const { maxRequestBytes, maxOperations, progressMs, certificatesNameUsers, keptRevisions: revisions } = settings;
     const probes = new Probes(this.#cluster, this.#source);
-    return EtcdServer.start({
+    return EtcdServer.startOn(this.#store, {
       ...address,
       ...{ maxRequestBytes, maxOperations, progressMs, certificatesNameUsers },
-      store: this.#clients[0],
-      renewals: this.#clients[1],
       history: { seconds: config.etcdHistorySeconds, sizeBytes: config.etcdHistoryBytes, revisions },
       permissionOf: permissionsOf(config.isPeer ? undefined : this.#own),
       cluster: this.#source,

@@ -55,7 +55,6 @@ export class LocalNode {
       client,
       access,
       learner: this.node,
-      localReplica: this.replica,
       layout: this.#thread.protocol.layout,
       route: networkEndpointOf,
       host: {

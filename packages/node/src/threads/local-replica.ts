@@ -1,5 +1,6 @@
-/** The replica of a node, for clients in its thread. */
+/** The replica of a node, for readers in its thread. */
 import type { ReplicationOptions } from "@synod/driver";
+import { ReplicaUnavailable } from "@synod/machines/internal";
 
 type Pushes = NonNullable<ReplicationOptions<unknown, unknown>["pushes"]>;
 
@@ -7,12 +8,17 @@ export class LocalReplica {
   readonly #followers = new Set<() => boolean>();
   #query: Parameters<Pushes>[0] | undefined;
 
-  /** Answers a query from the present state; undefined if there is none that can be trusted. The next call overwrites the answer. */
-  query(query: Uint8Array): Uint8Array | undefined {
-    return this.#query?.(query);
+  /**
+   * Answers a query from the present state. The next call overwrites the answer.
+   *
+   * @throws ReplicaUnavailable, or the error with which the store refuses the query
+   */
+  query(query: Uint8Array): Uint8Array {
+    if (this.#query === undefined) throw new ReplicaUnavailable("it is a witness, or its replica has not started");
+    return this.#query(query);
   }
 
-  /** Calls `applied` after each slot, until the returned function is called. It returns whether its client waited for that slot. */
+  /** Calls `applied` after each slot, until the returned function is called. It returns whether its reader waited for that slot. */
   follow(applied: () => boolean): () => void {
     this.#followers.add(applied);
     return () => void this.#followers.delete(applied);

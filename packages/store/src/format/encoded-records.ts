@@ -6,6 +6,8 @@ import { ByteReader, copyBytes } from "@synod/wire/internal";
 import { numberOf } from "./transactions.ts";
 import type { KeyRecord } from "./types.ts";
 
+const noReply = new ByteReader(new Uint8Array(0));
+
 /** One record within a reply. `read` moves it to the next. */
 export class RecordInReply {
   keyBytes = 0;
@@ -22,7 +24,7 @@ export class RecordInReply {
   #keyAt = 0;
   #valueAt = 0;
 
-  constructor(reply: ByteReader) {
+  constructor(reply = noReply) {
     this.#reply = reply;
     this.#keySource = this.#valueSource = reply.source;
   }

@@ -56,12 +56,6 @@ export function readRangePage(reply: ByteReader): RangePage {
   return readRangeBody(reply, readRecords);
 }
 
-/** The same with keys and values that are views of the reply. Each of them keeps the whole reply in memory. */
-export function viewRangePage(reply: ByteReader): RangePage {
-  expectReply(reply, "range");
-  return readRangeBody(reply, viewRecords);
-}
-
 /** The same with records that stay encoded. */
 export function readEncodedPage(reply: ByteReader): PageOf<EncodedRecords> {
   expectReply(reply, "range");
@@ -111,13 +105,11 @@ export function readOperationReply(reply: ByteReader): OperationReply {
   }
 }
 
-function readRecords(reply: ByteReader, keep = asCopy): KeyRecord[] {
+function readRecords(reply: ByteReader): KeyRecord[] {
   const records: KeyRecord[] = [];
-  for (let left = reply.u32("count of records"); left > 0; left--) records.push(readRecord(reply, keep));
+  for (let left = reply.u32("count of records"); left > 0; left--) records.push(readRecord(reply));
   return records;
 }
-
-const viewRecords = (reply: ByteReader): KeyRecord[] => readRecords(reply, asView);
 
 function leaveRecords(reply: ByteReader): EncodedRecords {
   return new EncodedRecords(reply.u32("count of records"), asView(reply.raw(reply.remaining, "records")));

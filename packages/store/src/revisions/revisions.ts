@@ -141,7 +141,7 @@ export class Revisions {
     if (slot === this.#slot && slot !== undefined) return;
     this.#slot = slot;
     this.#before = this.#current;
-    // A watch of an etcd client catches up at the leader, where it holds nothing. So each replica holds its latest changes.
+    // A watch may continue at another replica than the one that it has read from. So each replica holds its latest changes.
     if (this.#history !== undefined) this.holds.add(this.#current + 1);
     // Waiting watches have seen the changes of the last slot, and hold them if they need more than one page.
     if (this.#oldest < this.#compacted) this.#free();

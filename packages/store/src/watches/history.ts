@@ -10,7 +10,6 @@
 import { limits } from "@synod/protocol";
 import { ByteReader, byteString, type ByteWriter } from "@synod/wire/internal";
 import type { ChangesByKey } from "./changes-by-key.ts";
-import { EncodedChanges } from "./encoded-changes.ts";
 import { none } from "../revisions/changes-log.ts";
 import { queryKind, replyKind, type ChangePlace } from "../format/key-value.ts";
 import type { Recent } from "@synod/replica/internal";
@@ -49,9 +48,6 @@ export interface HistoryPage {
   /** The revision of the store at the time of the answer. */
   readonly revision: number;
 }
-
-/** A page with its changes in another form. */
-export type HistoryOf<Changes> = Omit<HistoryPage, "changes"> & { readonly changes: Changes };
 
 /** Writes the query. `readHistory` reads the answer. @throws LimitError, TypeError */
 export function encodeHistory(
@@ -99,17 +95,6 @@ function readPage(reply: ByteReader, keep: typeof asCopy): HistoryPage {
     const previous = reply.flag("previous") ? readRecord(reply, keep) : undefined;
     changes.push(previous === undefined ? { revision, kind, record } : { revision, kind, record, previous });
   }
-  return readEnd(reply, changes);
-}
-
-/** The same with changes that stay encoded. */
-export function readEncodedHistory(reply: ByteReader): HistoryOf<EncodedChanges> {
-  expectReply(reply, "history");
-  const count = reply.u32("count of changes");
-  return readEnd(reply, new EncodedChanges(count, reply.raw(reply.remaining - endBytes, "changes")));
-}
-
-function readEnd<Changes>(reply: ByteReader, changes: Changes): HistoryOf<Changes> {
   const next = { slot: reply.integer("next revision"), index: reply.u32("next place") };
   return { changes, next, revision: reply.integer("revision") };
 }

@@ -100,12 +100,10 @@ export class NodeServer implements Calls {
 
   #read(call: Call, situation: string): void {
     const [encode] = call;
-    const { replica, setting, life } = this.options;
+    const { replica } = this.options;
     const query = new ByteWriter();
     encode(query);
-    const bytes = replica.answerNow(query.view())?.slice();
-    if (bytes === undefined) return setting.report("reads", `${showAddress(life.address)} refuses a direct query`);
-    this.#settle(call, bytes, situation);
+    this.#settle(call, replica.answerNow(query.view()).slice(), situation);
   }
 
   #settle([, decode, resolve, reject]: Call, bytes: Uint8Array, situation: string): void {

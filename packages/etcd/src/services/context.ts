@@ -1,12 +1,13 @@
-/** The data that all services use: the store with the permissions of each caller, and the state of the cluster. */
+/** What all services use: the store with the permissions of each caller, and the state of the cluster. */
 import type { Access } from "../auth/access.ts";
+import { GuardedStore } from "../auth/guarded-store.ts";
 import type { ResponseHeader } from "../messages/kv.ts";
 import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
-import type { EtcdStore, StoreInternals } from "../store.ts";
-import { asked, forwardingOf, grpcErrorOf, revisionOnly } from "./asking.ts";
+import type { Store } from "../store.ts";
+import { Feed } from "../watch/feed.ts";
+import { asked, optionsOf } from "./asking.ts";
 import { Leader } from "./leader.ts";
-import { SerializableReads } from "./serializable-reads.ts";
 import { Term } from "./term.ts";
 
 export interface MemberView {
@@ -79,11 +80,10 @@ export interface ClusterSource {
   readonly membership?: Membership | undefined;
 }
 
-export class Backing {
+export class Context {
   /** The store without restrictions, for the server's own calls. */
-  readonly store: EtcdStore;
-  /** Undefined if the store is not a client of Synod, but only has its methods. */
-  readonly internals: StoreInternals | undefined;
+  readonly store: Store;
+  readonly feed: Feed;
   readonly cluster: ClusterSource;
   readonly access: Access;
   readonly term = new Term(async () => this.cluster.term?.() ?? (await this.cluster.view()).term);
@@ -92,43 +92,26 @@ export class Backing {
   knownRevision = 0;
   /** Most answers have the same header as the one before. */
   #header: Draft<typeof ResponseHeader> = {};
-  readonly serializableReads: SerializableReads;
   /** The calls that wait for a lock or an election. Each fails with the reason of its abort. */
   readonly waiters = new Set<AbortController>();
 
-  constructor(store: EtcdStore, cluster: ClusterSource, access: Access, internals?: StoreInternals) {
-    this.internals = internals;
+  constructor(store: Store, cluster: ClusterSource, access: Access) {
     this.store = store;
+    this.feed = new Feed(store);
     this.cluster = cluster;
     this.access = access;
     this.leader = new Leader(
       {
-        read: (deadlineMs) => store.range(revisionOnly, { deadlineMs }),
+        read: (deadlineMs) => store.status({ deadlineMs }),
         isReported: async () => (await this.view()).leader !== 0n,
       },
       cluster.electionTimeoutMs,
     );
-    this.serializableReads = new SerializableReads(store, () => this.knownRevision, internals);
   }
 
-  /** See `SerializableReads.prepare`. Never rejects. */
-  prepareReads(): Promise<void> {
-    return this.serializableReads.prepare(async () => {
-      await this.access.ready();
-      const { revision } = await this.store.range(revisionOnly);
-      this.knownRevision = Math.max(this.knownRevision, revision);
-    });
-  }
-
-  /** The store for a caller. It refuses what the caller may not do. @throws GrpcError for an unknown caller */
-  storeFor(call: Call): EtcdStore | Promise<EtcdStore> {
-    return this.access.storeFor(call);
-  }
-
-  /** Calls the store for a caller; in the same turn if the accounts are known. @throws GrpcError for an unknown caller */
-  withStore<Answer>(call: Call, use: (store: EtcdStore) => Promise<Answer>, client = this.store): Promise<Answer> {
-    const store = this.access.storeFor(call, client);
-    return store instanceof Promise ? store.then(use) : use(store);
+  /** The store for a caller. It refuses what the caller may not do. */
+  storeFor(call: Call): GuardedStore {
+    return new GuardedStore(this.access, call);
   }
 
   /** The header of an answer. Some answers have no revision. */
@@ -147,21 +130,9 @@ export class Backing {
     return this.header(await this.revision(call));
   }
 
+  /** Includes every acknowledged write. */
   async revision(call: Call): Promise<number> {
-    const { revision } = await asked(this.store.range(revisionOnly, forwardingOf(call)));
-    return revision;
-  }
-
-  async isCompacted(revision: number, call: Call): Promise<boolean> {
-    try {
-      await this.store.range({ ...revisionOnly, revision }, forwardingOf(call));
-      return false;
-    } catch (failure) {
-      const error = grpcErrorOf(failure);
-      if (error.reason === "futureRevision") return false;
-      if (error.reason === "compacted") return true;
-      throw error;
-    }
+    return (await asked(this.store.status(optionsOf(call)))).revision;
   }
 
   async members(): Promise<readonly MemberView[]> {
