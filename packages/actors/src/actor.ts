@@ -145,7 +145,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     segmentBytes,
     failed: (failure) => failed(role, failure),
     // A lack of file descriptors says nothing about the disk.
-    unreadable: (failure) => (lacksFiles(failure.message) ? damaged(role, failure) : findsDamage(failure)),
+    unreadable: (failure) => (lacksFiles(failure) ? damaged(role, failure) : findsDamage(failure)),
   });
   return {
     role,

@@ -134,7 +134,7 @@ export class Children {
       Effect.andThen(child.lock.withPermit(restart)),
       // A failure of the storage is already reported, and is tried again if that may help.
       Effect.catchTag("ActorError", (failure) =>
-        failure.storageFailure === undefined ? this.#startAgain(child, failure.message) : Effect.void,
+        failure.storageFailure === undefined ? this.#startAgain(child, failure) : Effect.void,
       ),
     );
   }
@@ -155,24 +155,25 @@ export class Children {
   /** Starts a thread again when it ends unexpectedly, unless that happens too often. */
   #watch(child: Child, thread: ActorThread): Effect.Effect<void> {
     return Effect.gen({ self: this }, function* () {
-      const why = yield* thread.ended;
+      const cause = yield* thread.ended;
       const { running, plan } = child;
       if (running?.thread !== thread) return;
       this.#forget(child);
       yield* Scope.close(running.scope, Exit.void);
-      yield* this.#startAgain(child, `${showActor(plan)} ended unexpectedly: ${why}`);
+      yield* this.#startAgain(child, new Error(`${showActor(plan)} ended unexpectedly: ${cause.message}`, { cause }));
     });
   }
 
   /** @param before the reason of the attempt before */
-  #startAgain(child: Child, what: string, before = ""): Effect.Effect<void> {
+  #startAgain(child: Child, failure: Error, before?: Error): Effect.Effect<void> {
+    const what = failure.message;
     return Effect.gen({ self: this }, function* () {
       // `onGivenUp` is not called, because a new process could have forgotten the exclusion too.
       if (child.exclusion !== undefined) {
         failAllRoles(child, child.exclusion);
         return this.#settings.onNotice(`${what}; it stays down: ${child.exclusion}`, "threadEnded");
       }
-      const delayMs = mayPass(what) ? passingPauseMs : restartDelayMs(child);
+      const delayMs = mayPass(failure) ? passingPauseMs : restartDelayMs(child);
       if (delayMs === undefined) {
         const { onNotice, onGivenUp } = this.#settings;
         failAllRoles(child, what);
@@ -180,11 +181,11 @@ export class Children {
         onNotice(why, "threadEnded");
         return onGivenUp?.(why);
       }
-      if (!mayPass(what) || !mayPass(before)) this.#settings.onNotice(`${what}; starting it again`, "threadEnded");
+      if (!mayPass(failure) || !mayPass(before)) this.#settings.onNotice(`${what}; starting it again`, "threadEnded");
       yield* pause(delayMs);
       yield* child.lock
         .withPermit(this.#spawn(child))
-        .pipe(Effect.catchTag("ActorError", ({ message }) => this.#startAgain(child, message, what)));
+        .pipe(Effect.catchTag("ActorError", (next) => this.#startAgain(child, next, failure)));
     });
   }
 

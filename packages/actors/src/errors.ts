@@ -7,13 +7,15 @@ export class ActorError extends Data.TaggedError("ActorError")<{
   readonly message: string;
   readonly cause?: unknown;
 }> {
-  /**
-   * The message of its storage, if that caused the error. Errors from a worker thread arrive with only their name and
-   * message.
-   */
+  /** The message of its storage, if that caused the error. Errors from a worker thread arrive without their class. */
   get storageFailure(): string | undefined {
     return this.cause instanceof Error && this.cause.name === "StorageError" ? this.cause.message : undefined;
   }
+}
+
+/** Why a worker thread, or a node in it, has ended. Its cause is the error that the thread has not caught, if there is one. */
+export class ThreadEnded extends Error {
+  override readonly name = "ThreadEnded";
 }
 
 /** The cluster has no such node, or the node has no such role. */

@@ -1,6 +1,7 @@
 /** The public names, and those that only Synod's own packages use, which may change in any release. */
 export * from "./index.ts";
 export * from "./control.ts";
+export { ThreadEnded } from "./errors.ts";
 export { importDefinitions } from "./definitions.ts";
 export * from "./machine-module.ts";
 export { MemberFacts, type Facts } from "./member-facts.ts";
@@ -17,6 +18,6 @@ export type { SigningSettings } from "./signing.ts";
 export { rolesOfThread } from "./role-reports.ts";
 export { RoleThread } from "./role-thread.ts";
 export { startWorker } from "./start-worker.ts";
-export { isDiskError, lacksFiles, mayPass } from "./passing-failures.ts";
+export { hasCode, isDiskError, lacksFiles, mayPass } from "./passing-failures.ts";
 export { guardedLogger, toStderr } from "./stderr.ts";
 export { reportRejectionsOf } from "./stray-rejections.ts";

@@ -3,6 +3,7 @@ import Comlink, { type Remote } from "comlink";
 import nodeEndpoint from "comlink/dist/esm/node-adapter.mjs";
 import { parentPort, type MessagePort } from "node:worker_threads";
 import type { NodeMessage, WorkerMessage } from "./control.ts";
+import { keepCausesInCalls } from "./thrown-errors.ts";
 
 function port(): MessagePort {
   if (parentPort === null) throw new Error("this module runs only as a worker thread");
@@ -15,6 +16,7 @@ export function callsToParent<Calls>(): Remote<Calls> {
 }
 
 export function obeyParent<Control>(control: Control): void {
+  keepCausesInCalls();
   Comlink.expose(control, nodeEndpoint(port()));
 }
 

@@ -1,24 +1,51 @@
-/** Errors after which it is worth trying again, however often they have happened. */
+/** Errors after which it is worth trying again, however often they have happened. An error counts also as the cause of another. */
+import { causesOf, errorCode, errorMessage } from "@synod/storage/internal";
+
+const diskCodes = ["EIO", "ESTALE", "ENOTCONN", "EROFS", "ENOSPC", "EDQUOT"];
+/** A network volume has these codes, but so has a connection that fails. */
+const volumeCodes = ["ETIMEDOUT", "EHOSTDOWN", "ECONNABORTED"];
+/** SQLite's primary result codes IOERR, FULL and CANTOPEN. */
+const sqliteCodes = [10, 13, 14];
 
 /** Whether an error says that the process or the system has too many open files. That passes when others close theirs. */
-export function lacksFiles(message: string): boolean {
-  return /\bE[MN]FILE\b|[Tt]oo many open files/.test(message);
+export function lacksFiles(failure: unknown): boolean {
+  return hasCode(failure, "EMFILE", "ENFILE");
 }
-
-const diskErrors = [
-  /\b(EIO|ESTALE|ENOTCONN|EROFS|ENOSPC|EDQUOT)\b/,
-  // Sockets have these codes too, but Node puts a colon after a code only for files.
-  /\b(ETIMEDOUT|EHOSTDOWN|ECONNABORTED): /,
-  // `rmSync` and SQLite name no code.
-  /Input\/output error|I\/O error|Stale file handle|Read-only file system|No space left on device|Disk quota exceeded/,
-  /unable to open database file/,
-];
 
 /** Whether an error says that a disk could not be read or written. A network volume may come back, and room may be made. */
-export function isDiskError(message: string): boolean {
-  return diskErrors.some((pattern) => pattern.test(message));
+export function isDiskError(failure: unknown): boolean {
+  return (
+    hasCode(failure, ...diskCodes) ||
+    causesOf(failure).some(({ code, syscall, errcode }) =>
+      code === "ERR_SQLITE_ERROR"
+        ? sqliteCodes.includes(Number(errcode) & 0xff)
+        : volumeCodes.includes(String(code)) && syscall !== undefined && syscall !== "connect",
+    )
+  );
 }
 
-export function mayPass(message: string): boolean {
-  return lacksFiles(message) || isDiskError(message);
+export function mayPass(failure: unknown): boolean {
+  return lacksFiles(failure) || isDiskError(failure);
+}
+
+/** Whether an error or one of its causes has one of these codes of the system. */
+export function hasCode(failure: unknown, ...codes: readonly string[]): boolean {
+  return causesOf(failure).some((each) => codes.includes(systemCode(each) ?? ""));
+}
+
+const codesByText = Object.entries({
+  EMFILE: "Too many open files",
+  EIO: "Input/output error",
+  ESTALE: "Stale file handle",
+  EROFS: "Read-only file system",
+  ENOSPC: "No space left on device",
+  EDQUOT: "Disk quota exceeded",
+});
+
+/** Node 24 has the system's error only in the message if a worker thread cannot start, and for most errors of `rmSync`. */
+function systemCode(error: Readonly<Record<string, unknown>>): string | undefined {
+  const [code, message] = [errorCode(error), errorMessage(error)];
+  if (code === "ERR_WORKER_INIT_FAILED") return message.split(" ").at(-1);
+  if (code !== "" || error["syscall"] !== "rm") return code;
+  return codesByText.find(([, text]) => message.includes(`: ${text}`))?.[0];
 }

@@ -9,7 +9,7 @@ import type * as Scope from "effect/Scope";
 import type { Endpoint } from "@synod/transports";
 import type { PathEnd } from "@synod/transports/message-port";
 import type { RoleRecovery, ThreadReport, WorkerControl, WorkerMessage, WorkerSettings } from "./control.ts";
-import { ActorError } from "./errors.ts";
+import { ActorError, type ThreadEnded } from "./errors.ts";
 import type { SeparateThread } from "./start-worker.ts";
 import { messageOf, WorkerHandle } from "./worker-handle.ts";
 
@@ -32,7 +32,7 @@ export interface ActorThread {
    */
   readonly kill: Effect.Effect<void>;
   /** Completes when the roles or their thread have ended, with the reason. */
-  readonly ended: Effect.Effect<string>;
+  readonly ended: Effect.Effect<ThreadEnded>;
 }
 
 export function showActor({ node, roles }: { readonly node: number; readonly roles: readonly NodeRole[] }): string {
@@ -61,7 +61,7 @@ export const spawnThread = Effect.fnUntraced(function* (
   );
   const whenEnded = Effect.flatMap(
     thread.ended,
-    (why) => new ActorError({ actor, message: `${actor} has ended: ${why}` }),
+    (cause) => new ActorError({ actor, message: `${actor} has ended: ${cause.message}`, cause }),
   );
   // A thread that has ended never answers, so a call also fails when the thread ends.
   const ask = <Control, Answer>(question: (control: Remote<Control>) => Promise<Answer>) =>

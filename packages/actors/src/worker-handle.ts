@@ -6,8 +6,10 @@ import * as Effect from "effect/Effect";
 import type { Worker } from "node:worker_threads";
 import { Bell } from "@synod/transports/internal/bell";
 import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "./control.ts";
+import { ThreadEnded } from "./errors.ts";
 import { pause } from "./real-time.ts";
 import { startWorker, workerScript, type SeparateThread } from "./start-worker.ts";
+import { keepCausesInCalls } from "./thrown-errors.ts";
 
 /** How long a thread may take to close the storage of a node before it is killed. */
 const stopTimeoutMs = 2000;
@@ -21,12 +23,12 @@ export interface NodeInThread {
    */
   readonly leave: (how: "kill" | "stop") => Effect.Effect<void>;
   /** Completes when the node has left or the thread has ended, with the reason. */
-  readonly ended: Effect.Effect<string>;
+  readonly ended: Effect.Effect<ThreadEnded>;
 }
 
 interface Joined {
   readonly onMessage: (message: WorkerMessage) => void;
-  readonly ended: Deferred.Deferred<string>;
+  readonly ended: Deferred.Deferred<ThreadEnded>;
   isLeaving: boolean;
 }
 
@@ -35,26 +37,27 @@ export class WorkerHandle {
   readonly control: Remote<WorkerControl>;
   readonly #nodes = new Map<number, Joined>();
   readonly #worker: Worker;
-  readonly #ended = Deferred.makeUnsafe<string>();
+  readonly #ended = Deferred.makeUnsafe<ThreadEnded>();
   /** Completes when the thread has ended, with the reason. */
   readonly ended = Deferred.await(this.#ended);
-  #reason: string | undefined;
+  #reason: ThreadEnded | undefined;
   #takesNodes = true;
 
   /** @throws Error when the thread cannot be started */
   constructor(name: string, settings: Omit<ThreadSettings, "bell">, separate: SeparateThread | undefined) {
+    keepCausesInCalls();
     const workerData: ThreadSettings = { ...settings, ...separate?.settings(), bell: this.bell.memory };
     const worker = startWorker(separate?.script ?? workerScript, { name, workerData });
     if (separate !== undefined) Comlink.expose(separate.calls, nodeEndpoint(worker));
     worker.on("message", (message: unknown) => {
       if (isOurs(message)) this.#nodes.get(message.node)?.onMessage(message.message);
     });
-    worker.on("error", (error: unknown) => {
-      this.#reason = messageOf(error);
+    worker.on("error", (cause: unknown) => {
+      this.#reason = new ThreadEnded(messageOf(cause), { cause });
     });
     worker.on("exit", () => {
       this.#takesNodes = false;
-      const reason = Effect.succeed(this.#reason ?? "the thread was stopped");
+      const reason = Effect.succeed(this.#reason ?? new ThreadEnded("the thread was stopped"));
       for (const { ended } of [{ ended: this.#ended }, ...this.#nodes.values()]) Deferred.doneUnsafe(ended, reason);
     });
     this.#worker = worker;
@@ -77,7 +80,7 @@ export class WorkerHandle {
         // The node is forgotten only afterwards, because its last messages may still arrive.
         return Effect.map(this.#stop(node, how), () => {
           this.#nodes.delete(node);
-          Deferred.doneUnsafe(joined.ended, Effect.succeed("its roles were stopped"));
+          Deferred.doneUnsafe(joined.ended, Effect.succeed(new ThreadEnded("its roles were stopped")));
         });
       });
     return { leave, ended: Deferred.await(joined.ended) };
@@ -88,7 +91,7 @@ export class WorkerHandle {
       // The node must never run twice. So if it does not stop, the thread ends, and the other nodes start again.
       return this.#answersInTime(() => this.control.stop(node)).pipe(
         Effect.flatMap((hasStopped) =>
-          hasStopped ? Effect.void : this.#terminate(`node ${node} did not stop in time`),
+          hasStopped ? Effect.void : this.#terminate(new ThreadEnded(`node ${node} did not stop in time`)),
         ),
       );
     }
@@ -102,7 +105,7 @@ export class WorkerHandle {
     return Effect.raceFirst(Effect.isSuccess(Effect.tryPromise(call)), givenUp);
   }
 
-  #terminate(reason?: string): Effect.Effect<void> {
+  #terminate(reason?: ThreadEnded): Effect.Effect<void> {
     return Effect.promise(async () => {
       this.#takesNodes = false;
       this.#reason ??= reason;

@@ -75,7 +75,7 @@ export const newCounterOnBadDisk = (): StateMachine => {
   const failures = Number(readFileSync(path, "utf8"));
   if (failures === 0) return newCounter();
   writeFileSync(path, String(failures - 1));
-  throw new Error("EIO: i/o error, read");
+  throw Object.assign(new Error("EIO: i/o error, read"), { code: "EIO" });
 };
 
 /** Creates `begun` in the folder `INSTALL_FOLDER` when it reads a snapshot, and takes steps until the test has created `may-end`. */

@@ -323,7 +323,8 @@ export const makeNodeFolder = Effect.fnUntraced(function* (
       nodeFiles().rename(unfinished, data);
       nodeFiles().syncFolder(dirname(data));
     },
-    catch: (cause) => (cause instanceof StorageError ? cause : new StorageError("io", data, errorMessage(cause))),
+    catch: (cause) =>
+      cause instanceof StorageError ? cause : new StorageError("io", data, errorMessage(cause), { cause }),
   });
 });
 

@@ -37,7 +37,7 @@ test("a peer waits for its disk, and takes only one number", async () => {
   onTestFinished(() => makeRoom.mockRestore());
   for (const code of ["EIO", "ENOSPC", "ESTALE"]) {
     makeRoom.mockImplementationOnce(() => {
-      throw new Error(`${code}: the disk fails`);
+      throw Object.assign(new Error("the disk fails"), { code });
     });
   }
   const wiped = await start(2);
@@ -60,6 +60,18 @@ test("a peer waits with the start of its node while its key and certificate are 
   expect(peer.node).toBe(1);
 });
 
+test("a peer replaces its node if a damaged file ends the node's thread at the start", async () => {
+  const { start } = await peersOf(3);
+  const data = newFolder();
+  const first = await Promise.all([start(0), start(1), start(2, { data })]);
+  await Promise.all(first.map((peer) => peer.connection()));
+  await first[2].close();
+  writeFileSync(join(data, "node-3", "disks.json"), "{");
+  const again = await start(2, { data });
+  await again.connection();
+  expect(again.node).toBe(4);
+});
+
 test("a peer that has lost its node listens again after a lack of files", async () => {
   const { start } = await peersOf(3);
   const data = newFolder();
@@ -70,7 +82,7 @@ test("a peer that has lost its node listens again after a lack of files", async 
   const again = await start(2, { data });
   const listen = vi.spyOn(NetworkTransport.prototype, "listen");
   onTestFinished(() => listen.mockRestore());
-  listen.mockRejectedValueOnce(new Error("listen EMFILE: too many open files"));
+  listen.mockRejectedValueOnce(Object.assign(new Error("listen: too many open files"), { code: "EMFILE" }));
   await again.connection();
   expect(again.node).toBe(4);
   expect(listen).toHaveBeenCalledTimes(2);

@@ -38,6 +38,16 @@ export function errorCode(cause: unknown): string | undefined {
   return typeof cause === "object" && cause !== null && "code" in cause ? String(cause.code) : undefined;
 }
 
+/** An error and its chain of causes. Those from another thread have their fields, but not their classes. */
+export function causesOf(failure: unknown): readonly Readonly<Record<string, unknown>>[] {
+  const chain: Record<string, unknown>[] = [];
+  for (let each = failure; typeof each === "object" && each !== null; each = Object(each).cause) {
+    if (chain.includes(Object(each))) break;
+    chain.push(Object(each));
+  }
+  return chain;
+}
+
 /** Whether the disk or the user's quota is full. */
 export function isFull(cause: unknown): boolean {
   const code = errorCode(cause);

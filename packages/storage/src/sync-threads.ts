@@ -41,8 +41,8 @@ const program = `
   parentPort.on("message", (descriptor) => {
     try {
       parentPort.postMessage(fdatasyncSync(descriptor));
-    } catch ({ message, code }) {
-      parentPort.postMessage({ message, code });
+    } catch ({ message, code, syscall }) {
+      parentPort.postMessage({ message, code, syscall });
     }
   });
 `;

@@ -9,8 +9,8 @@ import { showCause } from "../config/sources.ts";
 import { readTextFile } from "../config/text-file.ts";
 import { readCrlFile } from "./crl-file.ts";
 
-/** The faulty file, and a message. */
-export type FileFault = readonly [file: keyof CertificateFiles, message: string];
+/** The faulty file, a message, and the error if the file could not be read. */
+export type FileFault = readonly [file: keyof CertificateFiles, message: string, cause?: unknown];
 
 type PemFile = Exclude<keyof CertificateFiles, "crl">;
 type Texts = Partial<Record<PemFile, string>> & { crl?: TlsKeys["crl"] };
@@ -32,7 +32,7 @@ export function checkCertificateFiles(files: Partial<CertificateFiles>, now = ne
     try {
       return file === undefined ? undefined : parse((texts[name] = readTextFile(file)));
     } catch (cause) {
-      faults.push([name, `${file}: expected ${what} in PEM: ${showCause(cause)}`]);
+      faults.push([name, `${file}: expected ${what} in PEM: ${showCause(cause)}`, cause]);
       return undefined;
     }
   };
@@ -46,7 +46,7 @@ export function checkCertificateFiles(files: Partial<CertificateFiles>, now = ne
   try {
     if (files.crl !== undefined) texts.crl = readCrlFile(files.crl);
   } catch (failure) {
-    faults.push(["crl", showCause(failure)]);
+    faults.push(["crl", showCause(failure), failure]);
   }
   if (certificate === undefined) return { texts, identity: undefined, faults };
 
@@ -77,7 +77,7 @@ export function checkCertificateFiles(files: Partial<CertificateFiles>, now = ne
 
 /** @throws Error that names all faults */
 export function keysIn({ texts, faults }: CheckedFiles): TlsKeys {
-  if (faults.length > 0) throw new Error(faults.map(([, message]) => message).join("; "));
+  if (faults.length > 0) throw new Error(faults.map(([, message]) => message).join("; "), { cause: faults[0]?.[2] });
   return { authority: "", ...texts };
 }
 

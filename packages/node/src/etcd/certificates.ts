@@ -22,7 +22,7 @@ export const followEtcdKeys = Effect.fnUntraced(function* (
   const keys = new RenewableKeys(
     yield* Effect.try({
       try: () => keysOf(files),
-      catch: (cause) => new ConfigurationError({ message: faultOf(cause) }),
+      catch: (cause) => new ConfigurationError({ message: faultOf(cause), cause }),
     }),
   );
   const read = (): void =>

@@ -66,8 +66,8 @@ export interface ServerControl {
   /** Resolves with false if the node refuses clients. */
   connect(plan: ServerPlan): Promise<boolean>;
   isLearner(): Promise<boolean>;
-  /** Resolves with the port of the first address, or with the reason why an address cannot be used. */
-  listen(): Promise<number | string>;
+  /** Resolves with the port of the first address. Rejects with the reason why an address cannot be used. */
+  listen(): Promise<number>;
   renew(keys: ServerKeys): void;
   revoke(keys: readonly string[]): void;
   close(): Promise<void>;
@@ -134,15 +134,15 @@ class NodeServer {
     return (await this.#source.view()).isLearner === true;
   }
 
-  async listen(): Promise<number | string> {
+  async listen(): Promise<number> {
     let server: EtcdServer | undefined;
     for (const address of this.#plan.settings.addresses) {
       const served = { ...address, judge: this.judge, tls: address.isPlain === true ? undefined : this.#tlsOptions() };
       try {
         if (server === undefined) this.#server = server = await this.#start(served);
         else await server.listen(served);
-      } catch (failure) {
-        return refusalOf(address, failure, address.flag);
+      } catch (cause) {
+        throw new Error(refusalOf(address, cause, address.flag), { cause });
       }
     }
     if (server !== undefined) this.judge.oversee(server);

@@ -73,14 +73,15 @@ function retried<Result, Needs>(
   attempt = 1,
 ): Effect.Effect<Result, ConfigurationError, Needs> {
   return Effect.catch(Effect.catchDefect(step, cannotServe), (failure) => {
-    if (!mayPass(failure.message) || attempt === maxAttempts) return Effect.fail(failure);
+    if (!mayPass(failure) || attempt === maxAttempts) return Effect.fail(failure);
     if (attempt === 1) node.onNotice(`${failure.message}; it is tried again for a minute`, "waiting");
     return Effect.andThen(pause(1000), retried(step, node, attempt + 1));
   });
 }
 
-function cannotServe(defect: unknown): Effect.Effect<never, ConfigurationError> {
-  return Effect.fail(new ConfigurationError({ message: `clients of etcd cannot be served: ${errorMessage(defect)}` }));
+function cannotServe(cause: unknown): Effect.Effect<never, ConfigurationError> {
+  const message = `clients of etcd cannot be served: ${errorMessage(cause)}`;
+  return Effect.fail(new ConfigurationError({ message, cause }));
 }
 
 /** Completes when the thread has ended, or at once if it does not run. */
@@ -137,8 +138,10 @@ const serve = Effect.fnUntraced(function* (
   // The files may have changed while the server was connecting.
   yield* Effect.promise(renew);
   while (!(yield* Effect.promise(() => mayServe(node, server)))) yield* pause(pauseMs);
-  const port = yield* Effect.promise(async () => server.listen());
-  if (typeof port === "string") return yield* new ConfigurationError({ message: port });
+  const port = yield* Effect.tryPromise({
+    try: async () => server.listen(),
+    catch: (cause) => new ConfigurationError({ message: errorMessage(cause), cause }),
+  });
   node.observer.awaitsEtcd = false;
   const [first] = settings.addresses;
   const served = { ...config, etcd: { ...first, port }, ...(first.isPlain && { etcdTls: "plain" as const }) };

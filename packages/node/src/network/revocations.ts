@@ -43,7 +43,7 @@ export class Revocations {
     } catch (failure) {
       const why = `${revokedFile} cannot be read: ${errorMessage(failure)}`;
       const source = "the revoked keys come from the other nodes";
-      if (mayPass(why))
+      if (mayPass(failure))
         throw new Error(`${why}; if that happens at each start, remove the file, and ${source}`, { cause: failure });
       this.#tell(`${why}; ${source}`);
     }

@@ -40,7 +40,7 @@ function listenAt(server: Server, address: Address): Effect.Effect<unknown, Conf
   return Effect.acquireRelease(
     Effect.tryPromise({
       try: () => once(server.listen(listeningOptions(address)), "listening"),
-      catch: (failure) => new ConfigurationError({ message: refusalOf(address, failure, address.flag) }),
+      catch: (cause) => new ConfigurationError({ message: refusalOf(address, cause, address.flag), cause }),
     }),
     () => Effect.sync(() => server.close()),
   );

@@ -9,7 +9,15 @@
 import { ConfigurationError } from "@synod/cluster";
 import { unfinishedRecovery } from "@synod/cluster/internal";
 import type { Founder, KeptNode, PeerRecord } from "@synod/protocol/internal";
-import { errorMessage, isThere, nodeFiles, readIfThere, StorageError, writeWholeFile } from "@synod/storage/internal";
+import {
+  causesOf,
+  errorMessage,
+  isThere,
+  nodeFiles,
+  readIfThere,
+  StorageError,
+  writeWholeFile,
+} from "@synod/storage/internal";
 import { randomInt, randomUUID } from "node:crypto";
 import { readdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -217,8 +225,7 @@ function writeRecord(folder: string, record: KeptRecord): void {
   }
 }
 
-/** Whether a node could not start because a file of its folder is damaged. Errors of its thread arrive only as text. */
+/** Whether a node could not start because a file of its folder is damaged. */
 export function isDamage(failure: unknown): boolean {
-  if (failure instanceof StorageError) return failure.reason === "corrupt";
-  return /\.json: (expected .*, as JSON|the folder holds node)/.test(errorMessage(failure));
+  return causesOf(failure).some(({ name, reason }) => name === "StorageError" && reason === "corrupt");
 }

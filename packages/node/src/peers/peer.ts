@@ -497,8 +497,8 @@ export class Peer implements AsyncDisposable {
 /** Any other failure of a round ends the peer. */
 function reasonToWait(failure: unknown, data: string): string {
   const message = errorMessage(failure);
-  if (isDiskError(message)) return `its disk does not work: ${message}`;
-  if (lacksFiles(message)) return `it has too many open files; raise the limit (ulimit -n): ${message}`;
+  if (isDiskError(failure)) return `its disk does not work: ${message}`;
+  if (lacksFiles(failure)) return `it has too many open files; raise the limit (ulimit -n): ${message}`;
   if (!isThere(data)) return whyGone(data);
   if (failure instanceof KeysError) return message;
   throw failure;

@@ -55,9 +55,7 @@ export const readNodeFolder = Effect.fnUntraced(function* (path: string) {
 export const readNodeFoldersIn = Effect.fnUntraced(function* (data: string) {
   const paths = yield* attempt(data, () => nodeFoldersIn(data));
   const found = yield* Effect.forEach(paths, (path) =>
-    Effect.catch(readNodeFolder(path), (failure) =>
-      mayPass(failure.message) ? Effect.fail(failure) : Effect.undefined,
-    ),
+    Effect.catch(readNodeFolder(path), (failure) => (mayPass(failure) ? Effect.fail(failure) : Effect.undefined)),
   );
   return found.filter((each): each is NodeFolder => each !== undefined);
 });

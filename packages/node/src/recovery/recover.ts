@@ -63,7 +63,7 @@ export function planRecovery(target: Target, options: RecoveryOptions = {}): Eff
   const warnings: string[] = [];
   // Damaged files are often the reason why nothing can be recovered.
   return Effect.mapError(examine(target, options, warnings), (failure) => {
-    const parts = [...warnings, failure.message, ...(isDiskError(failure.message) ? [diskRemedy] : [])];
+    const parts = [...warnings, failure.message, ...(isDiskError(failure) ? [diskRemedy] : [])];
     return parts.length === 1 ? failure : refuse(parts.join("; "));
   });
 }

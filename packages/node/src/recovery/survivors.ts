@@ -1,5 +1,5 @@
 /** Reads the folders of the nodes that have survived, without changing their data. */
-import { mayPass, NodeStarts, roleFolder, type AnyMessage, type Plan } from "@synod/actors/internal";
+import { hasCode, mayPass, NodeStarts, roleFolder, type AnyMessage, type Plan } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { attempt } from "@synod/cluster/internal";
 import { SurvivingLog } from "@synod/protocol/internal";
@@ -56,8 +56,8 @@ export const findSurvivors = Effect.fnUntraced(function* (
 });
 
 /** Such an error says nothing about the contents of a file, which may have the only copy of a write. */
-export function isUnreadable({ message }: Error): boolean {
-  return mayPass(message) || /\bEACCES\b/.test(message);
+export function isUnreadable(failure: Error): boolean {
+  return mayPass(failure) || hasCode(failure, "EACCES");
 }
 
 /** A failing disk is often mounted read-only. No node runs on it then, so it needs no lock. */

@@ -109,7 +109,7 @@ export function keysOf(target: Target): TlsKeys | undefined {
   const files = tls ?? { authority: made("authority"), certificate: made("certificate"), key: made("key") };
   const { texts, faults } = checkCertificateFiles(files);
   // Without keys, a node that still runs would not be found.
-  for (const [, fault] of faults) if (mayPass(fault)) throw new Error(fault);
+  for (const [, fault, cause] of faults) if (mayPass(cause)) throw new Error(fault, { cause });
   return faults.length > 0 ? undefined : { ...texts, authority: texts.authority ?? "" };
 }
 

@@ -1,6 +1,6 @@
 /** The threads of a node, seen from the main thread. */
 import { runPromise, Supervisor, type ActorError, type RoleReport, type SupervisorSettings } from "@synod/actors";
-import { pause, rolesOfThread, runFork } from "@synod/actors/internal";
+import { pause, rolesOfThread, runFork, ThreadEnded } from "@synod/actors/internal";
 import type { TlsKeys } from "@synod/transports/network";
 import Comlink, { type Remote } from "comlink";
 import * as Deferred from "effect/Deferred";
@@ -91,8 +91,9 @@ export class NodeThreads {
   serveEtcd<Control>(main: object): Promise<RunningService<Control>> {
     return startService(main, async (port) => {
       const passed = this.#call((thread) => thread.serveEtcd(Comlink.transfer(port, [port])).then(() => true));
-      // An error without a cause means that the thread has ended.
-      const served = Effect.catch(passed, ({ cause }) => (cause === undefined ? Effect.void : Effect.die(cause)));
+      const served = Effect.catch(passed, ({ cause }) =>
+        cause instanceof ThreadEnded ? Effect.void : Effect.die(cause),
+      );
       if ((await runPromise(served)) !== true) port.close();
     });
   }

@@ -5,7 +5,7 @@ import { Revocations } from "../../src/network/revocations.ts";
 
 test("a node does not start without its revoked keys while its disk fails", () => {
   const read = vi.spyOn(fs, "readFileSync").mockImplementationOnce(() => {
-    throw new Error("EIO: i/o error, read");
+    throw Object.assign(new Error("EIO: i/o error, read"), { code: "EIO" });
   });
   syncBuiltinESMExports();
   onTestFinished(() => {
