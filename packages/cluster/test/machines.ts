@@ -1,8 +1,6 @@
 // State machines for the tests of clusters. Worker threads import this module.
 import { jsonMachine, type StateMachine } from "@synod/machines";
-import { restoreSteps } from "@synod/replica/internal";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync, writeFileSync } from "node:fs";
 
 export type CounterCommand = number | "add half" | "recurse" | "exit" | "keep an instance";
 export type CounterQuery = null | "exit" | { readonly hangsAfterWriting: string };
@@ -76,19 +74,6 @@ export const newCounterOnBadDisk = (): StateMachine => {
   if (failures === 0) return newCounter();
   writeFileSync(path, String(failures - 1));
   throw Object.assign(new Error("EIO: i/o error, read"), { code: "EIO" });
-};
-
-/** Creates `begun` in the folder `INSTALL_FOLDER` when it reads a snapshot, and takes steps until the test has created `may-end`. */
-export const newCounterThatInstallsSlowly = () => {
-  const counter = newCounter();
-  return Object.assign(counter, {
-    *[restoreSteps](parts: Iterable<Uint8Array>) {
-      const folder = String(process.env["INSTALL_FOLDER"]);
-      writeFileSync(join(folder, "begun"), "");
-      while (!existsSync(join(folder, "may-end"))) yield;
-      counter.restore(parts);
-    },
-  });
 };
 
 export const throwing = (): StateMachine => {

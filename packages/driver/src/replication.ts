@@ -17,11 +17,8 @@ import {
   failedMigrationSlot,
   ReadQueue,
   ReplicaUnavailable,
-  restoreSteps,
-  runSteps,
   SnapshotMismatch,
   type MigratingMachine,
-  type Steps,
 } from "@synod/machines/internal";
 import type { SnapshotStore, StorageError } from "@synod/storage";
 import { DecodeError } from "@synod/wire";
@@ -61,11 +58,6 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
   readonly removed?: (from: number) => void;
   /** Makes the replica compare its state with those of the others. It needs `memberships`. */
   readonly comparing?: Comparing;
-  /**
-   * For how many milliseconds of a turn the replica reads another learner's snapshot. It keeps its present state until it has read all.
-   * By default, it reads the snapshot at once, with `Replica.restore`. It needs `memberships`.
-   */
-  readonly installTurnMs?: number;
 }
 
 /** The reason why another learner's snapshot was not installed. */
@@ -121,7 +113,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   /** Restores the newest snapshot, if there is one, and informs the learner. Returns its slot, or 0. */
   recover(): number {
     const { learner, replica, act } = this.#options;
-    const newest = this.#snapshots.restore((parts, slot) => runSteps(this.#restore(parts, slot)));
+    const newest = this.#snapshots.restore((parts, slot) => this.#restore(parts, slot));
     this.#options.pushes?.(this.#query);
     if (newest === 0) return 0;
     this.#writing.restoredOwn();
@@ -237,12 +229,11 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   };
 
   /** @throws SnapshotMismatch, DecodeError; the state is then unchanged */
-  *#restore(parts: Iterable<Uint8Array>, slot: number): Steps {
-    const { replica, installTurnMs } = this.#options;
+  #restore(parts: Iterable<Uint8Array>, slot: number): void {
+    const { replica } = this.#options;
     if (this.#memberships === undefined) return replica.restore(parts, slot);
     const split = splitMemberships(parts);
-    if (installTurnMs === undefined) replica.restore(split.parts, slot);
-    else yield* replica[restoreSteps](split.parts, slot);
+    replica.restore(split.parts, slot);
     this.#governedBy(this.#memberships.from(split.memberships));
   }
 
@@ -309,21 +300,16 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     incoming.parts.push(bytes);
     this.#comparisons?.partArrived();
     if (offset + bytes.length < sizeBytes) return;
-    this.#install(slot, this.#restore(drain(incoming.parts), slot));
+    this.#install(incoming);
   }
 
-  /** Continues to install another learner's snapshot, unless the present state is newer by now. */
-  #install(slot: number, steps: Steps): void {
-    const { learner, replica, refused, later } = this.#options;
+  /** Installs another learner's snapshot, unless the present state is newer by now. */
+  #install({ slot, parts }: Incoming): void {
+    const { learner, replica, refused } = this.#options;
     const { appliedSlot } = replica;
-    if (this.#isClosed) return void steps.return();
-    if (slot <= appliedSlot && this.#comparisons?.needs(slot) !== true) {
-      steps.return();
-      return this.#endInstall();
-    }
+    if (slot <= appliedSlot && this.#comparisons?.needs(slot) !== true) return this.#endInstall();
     try {
-      this.#comparisons?.partArrived();
-      if (!this.#takeSteps(steps)) return later(() => this.#install(slot, steps));
+      this.#restore(drain(parts), slot);
     } catch (failure) {
       if (!(failure instanceof SnapshotMismatch || failure instanceof DecodeError)) throw failure;
       this.#incoming = undefined;
@@ -342,14 +328,6 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     this.#writing.installed();
     this.#options.pushes?.(this.#query);
     this.#endInstall();
-  }
-
-  /** Takes the steps of one turn. Returns whether they have ended. */
-  #takeSteps(steps: Steps): boolean {
-    const { nowMs = () => 0, installTurnMs = 0 } = this.#options;
-    const untilMs = nowMs() + installTurnMs;
-    while (steps.next().done !== true) if (nowMs() >= untilMs) return false;
-    return true;
   }
 
   #endInstall(): void {

@@ -41,7 +41,7 @@ export interface LearnerStageOptions {
   readonly snapshotSlots?: number;
   readonly snapshotPartBytes?: number;
   readonly nowMs?: () => number;
-  readonly installTurnMs?: number;
+  readonly hasMemberships?: boolean;
   readonly comparing?: Comparing;
 }
 
@@ -121,10 +121,7 @@ export class LearnerStage {
       ...(options.snapshotSlots === undefined ? {} : { snapshotSlots: options.snapshotSlots }),
       ...(options.nowMs && { nowMs: options.nowMs }),
       ...(options.comparing && { comparing: options.comparing, memberships: multi.firstMemberships(configuration) }),
-      ...(options.installTurnMs !== undefined && {
-        installTurnMs: options.installTurnMs,
-        memberships: multi.firstMemberships(configuration),
-      }),
+      ...(options.hasMemberships && { memberships: multi.firstMemberships(configuration) }),
       snapshotPartBytes: options.snapshotPartBytes ?? partBytes,
     });
   }

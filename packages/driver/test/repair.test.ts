@@ -7,8 +7,8 @@ import { LearnerStage, opened, putValue } from "./learner-stage.ts";
 
 const stepMs = 100;
 
-/** Three replicas, of which the third has another state. Each step of an install takes `installStepMs`. */
-function newReplicas(snapshotPartBytes: number, installStepMs = 0) {
+/** Three replicas, of which the third has another state. */
+function newReplicas(snapshotPartBytes: number) {
   let nowMs = 0;
   const proposed: Uint8Array[] = [];
   const propose = (to: number, entry: Uint8Array): void => void (to === 1 && proposed.push(entry));
@@ -18,7 +18,6 @@ function newReplicas(snapshotPartBytes: number, installStepMs = 0) {
       node,
       comparing,
       snapshotPartBytes,
-      ...(installStepMs > 0 && { installTurnMs: 0 }),
     });
     stage.choose(opened(), putValue(2, "key", letter.repeat(2000)));
     return stage;
@@ -31,8 +30,7 @@ function newReplicas(snapshotPartBytes: number, installStepMs = 0) {
     const values = [...proposed];
     for (const stage of stages) {
       stage.choose(...values.slice(stage.replica.appliedSlot - 2));
-      if (installStepMs === 0 || stage.replication.status()["incomingBytes"] === 0) stage.work();
-      else if (nowMs % installStepMs === 0) stage.work(1);
+      stage.work();
       stage.replication.tick?.();
     }
     const next = wrong.sent.findIndex(({ message }) => message.kind === "FetchSnapshot");
@@ -61,15 +59,6 @@ test("a replica is repaired by a snapshot that is older than its state, while sl
   expect(wrong.replication.status()).toMatchObject({ snapshotsInstalled: 1 });
   expect(wrong.replication.status()["halted"]).toBeUndefined();
   expect(new Set(stages.map(({ replica }) => replica.digest())).size).toBe(1);
-});
-
-test("a replica that differs asks for no further snapshot while it installs one in slow steps", () => {
-  const { wrong, stages, step } = newReplicas(10_000, 8000);
-  let ms = 0;
-  for (; ms < 120_000 && wrong.replication.status()["snapshotsInstalled"] === 0; ms += stepMs) step();
-  expect(ms).toBeGreaterThan(20_000);
-  expect(wrong.get("key")?.[0]).toBe("a");
-  expect(stages.slice(0, 2).map(({ replication }) => replication.status()["snapshotsTaken"])).toEqual([1, 1]);
 });
 
 /** A restarted node applies a log in which all three have reported the state with the letter "a". */

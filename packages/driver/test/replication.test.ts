@@ -162,7 +162,7 @@ test("the host is told which members are only absent", () => {
 
 test("the acceptors get the members at the slot of a snapshot, although they changed while it was written", () => {
   const trimsAfter = (...values: readonly Uint8Array[]) => {
-    const stage = new LearnerStage({ installTurnMs: 0 });
+    const stage = new LearnerStage({ hasMemberships: true });
     stage.fill(1);
     stage.replication.snapshot();
     stage.choose(...values);
@@ -174,7 +174,10 @@ test("the acceptors get the members at the slot of a snapshot, although they cha
 });
 
 test("a snapshot with a damaged history of memberships is refused", () => {
-  const [peer, behind] = [withSnapshot(4, { installTurnMs: 0 }), new LearnerStage({ node: 2, installTurnMs: 0 })];
+  const [peer, behind] = [
+    withSnapshot(4, { hasMemberships: true }),
+    new LearnerStage({ node: 2, hasMemberships: true }),
+  ];
   behind.fallBehind(peer);
   behind.fetch(peer, (part) => (part.offset > 0 ? part : { ...part, bytes: part.bytes.slice().fill(0xff, 4, 12) }));
   behind.work();

@@ -19,5 +19,4 @@ export { commandsOf, headersOf } from "./entries.ts";
 export { LogTail, recordsOf, type LogPoint, type LogRecords } from "./log-tail.ts";
 export { failedMigrationSlot, type MigratingMachine } from "./failed-migration.ts";
 export { unnamedWrites, unnamedWritesOf } from "./touches.ts";
-export * from "./restore-steps.ts";
 export { ReplicaUnavailable } from "./replica-unavailable.ts";

@@ -17,7 +17,6 @@ import * as replies from "./replies.ts";
 import { Sessions, type Session } from "./sessions.ts";
 import { newCounters, type ReplicaCounters } from "./replica-counters.ts";
 import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "./replica-snapshot.ts";
-import { restoreSteps, restoreStepsOf, runSteps, type Steps } from "./restore-steps.ts";
 import { touchesOf } from "./touches.ts";
 
 export interface ReplicaOptions {
@@ -212,20 +211,11 @@ export class Replica {
    * @throws SnapshotMismatch when it belongs to another machine, format or slot; DecodeError when its bytes are damaged
    */
   restore(parts: Iterable<Uint8Array>, expectedSlot?: number): void {
-    runSteps(this.#restore(parts, expectedSlot));
-  }
-
-  [restoreSteps](parts: Iterable<Uint8Array>, expectedSlot?: number): Steps {
-    return this.#restore(parts, expectedSlot);
-  }
-
-  *#restore(parts: Iterable<Uint8Array>, expectedSlot?: number): Steps {
     const { slot, sessions, reader } = readSnapshotStart(parts, this.#machine.name);
     if (expectedSlot !== undefined && slot !== expectedSlot) {
       throw new SnapshotMismatch("slot", String(slot), String(expectedSlot));
     }
-    yield;
-    yield* restoreStepsOf(this.#machine, restOf(reader));
+    this.#machine.restore(restOf(reader));
     this.#sessions = sessions;
     this.#appliedSlot = slot;
     this.commandSlot = slot;

@@ -1,6 +1,6 @@
 /** The key-value store as a state machine. */
-import { overwrittenPart, ownPart, restoreSteps, runSteps, unnamedWrites } from "@synod/replica/internal";
-import type { DueCommand, DueHost, Recent, StateMachine, Steps, Touch } from "@synod/replica/internal";
+import { overwrittenPart, ownPart, unnamedWrites } from "@synod/replica/internal";
+import type { DueCommand, DueHost, Recent, StateMachine, Touch } from "@synod/replica/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { newContents, storeVersion, type StoreVersion } from "./contents.ts";
 import { commandKind, replyKind } from "./format/key-value.ts";
@@ -109,16 +109,7 @@ export class KeyValueMachine implements StateMachine {
   }
 
   restore(parts: Iterable<Uint8Array>): void {
-    runSteps(this.#restore(parts));
-  }
-
-  /** Undefined if a subclass has its own `restore`, which must be called. */
-  [restoreSteps](parts: Iterable<Uint8Array>): Steps | undefined {
-    return this.restore === KeyValueMachine.prototype.restore ? this.#restore(parts) : undefined;
-  }
-
-  *#restore(parts: Iterable<Uint8Array>): Steps {
-    const { state, contents } = yield* readSnapshot(parts);
+    const { state, contents } = readSnapshot(parts);
     this.#store.state.entries.close();
     this.#store = contents === undefined ? new PlainStore(state) : storeOf(contents);
   }

@@ -1,9 +1,7 @@
-import { runSteps } from "@synod/replica/internal";
 import { ByteWriter } from "@synod/wire";
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { readSnapshot } from "../src/format/snapshot.ts";
-import { sortEntries } from "../src/memory/sort-entries.ts";
 import { StoredEntries } from "../src/memory/stored-entries.ts";
 import { KeyValueState } from "../src/memory/key-value-state.ts";
 
@@ -12,7 +10,7 @@ const bytesOf = (key: string): Buffer => Buffer.from(key, "latin1");
 function filledWith(keys: readonly string[]): KeyValueState {
   const state = new KeyValueState();
   for (const key of keys) state.addUnsorted(bytesOf(`${key}value`), key.length);
-  runSteps(state.sort());
+  state.sort();
   return state;
 }
 
@@ -49,31 +47,27 @@ test("a key that a snapshot without revisions repeats exists once, with its last
   const writer = new ByteWriter();
   for (const text of ["b", "first", "a", "other", "b", "last"]) writer.bytes(bytesOf(text));
   writer.u32(0xffffffff);
-  const { state } = runSteps(readSnapshot([writer.view()]));
+  const { state } = readSnapshot([writer.view()]);
   expect(keysOf(state)).toEqual(["a", "b"]);
   expect(Buffer.from(state.entries.value(state.find(bytesOf("b"), 0, 1))).toString()).toBe("last");
 });
 
-test("many keys are sorted in many steps", () => {
+test("many keys are sorted", () => {
   const keys = Array.from({ length: 50_000 }, (_, index) => `/pods/${(index * 7919) % 50_000}`);
   const state = new KeyValueState();
   for (const key of keys) state.addUnsorted(bytesOf(key), key.length);
-  // The common beginning, the heads and the equal neighbours each need a pass over all keys.
-  expect([...sortEntries(state.entries, state.size)].length).toBeGreaterThan((3 * keys.length) / 5000);
-  expect([...state.sort()].length).toBeGreaterThan(keys.length / 1000);
+  state.sort();
   expect(keysOf(state)).toEqual(keys.sort());
 });
 
-test("a snapshot that is not read to its end frees its memory at once", () => {
+test("a snapshot that ends too early frees its memory at once", () => {
   const writer = new ByteWriter();
   for (const text of ["key", "value"]) writer.text(text);
   writer.u32(0xffffffff);
   const close = vi.spyOn(StoredEntries.prototype, "close");
-  runSteps(readSnapshot([writer.view()]));
+  readSnapshot([writer.view()]);
   expect(close).not.toHaveBeenCalled();
-  const steps: Generator<void, unknown> = readSnapshot([writer.view()]);
-  steps.next();
-  steps.return(undefined);
+  expect(() => readSnapshot([writer.view().subarray(0, -1)])).toThrow("key length");
   expect(close).toHaveBeenCalledOnce();
   close.mockRestore();
 });

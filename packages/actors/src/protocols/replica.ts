@@ -74,7 +74,7 @@ export function replicationOf<Message, Entry>(
       ...(comparisons && { comparing: comparisons }),
       ...(due && { ticked: due.tick, heard: due.heard }),
       ...(snapshotSlots === undefined ? {} : { snapshotSlots }),
-      ...(memberships === undefined ? {} : { memberships, installTurnMs: tickMilliseconds }),
+      ...(memberships === undefined ? {} : { memberships }),
     });
   };
 }

@@ -8,7 +8,6 @@
  */
 import { isExhaustion, MachineError, PartsReader, partsOf, RefusalError } from "@synod/replica/internal";
 import { utf8Text, type DueCommand, type DueHost, type NodeFacts, type Recent } from "@synod/replica/internal";
-import { restoreSteps, restoreStepsOf, runSteps, type Steps } from "@synod/replica/internal";
 import { failedMigrationSlot, unnamedWrites, type StateMachine, type Touch } from "@synod/replica/internal";
 import { queryKind, storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
@@ -193,12 +192,8 @@ export class StoreWithMachines implements StateMachine {
   }
 
   restore(parts: Iterable<Uint8Array>): void {
-    runSteps(this[restoreSteps](parts));
-  }
-
-  *[restoreSteps](parts: Iterable<Uint8Array>): Steps {
     const { time, states, store } = splitSnapshot(parts);
-    yield* restoreStepsOf(this.store, store);
+    this.store.restore(store);
     this.#time = time;
     this.#states = states;
     this[failedMigrationSlot] = 0;

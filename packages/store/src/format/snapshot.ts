@@ -27,7 +27,7 @@ import { newContents, type Contents } from "../contents.ts";
 import { none, type ChangesLog } from "../revisions/changes-log.ts";
 import { absent } from "../memory/key-table.ts";
 import { KeyValueState } from "../memory/key-value-state.ts";
-import { partBytes, PartsReader, partsOf, withSpareWriter, type NextPart, type Steps } from "@synod/replica/internal";
+import { partBytes, PartsReader, partsOf, withSpareWriter, type NextPart } from "@synod/replica/internal";
 import { Revisions } from "../revisions/revisions.ts";
 import { recordBytes } from "../revisions/transactions.ts";
 import { SnapshotOrder, type Captured } from "../memory/snapshot-order.ts";
@@ -81,33 +81,19 @@ export function revisedParts(contents: Contents, nextPart: NextPart): IterableIt
 }
 
 /** Reads a snapshot. `contents` is undefined when it has no revisions. @throws DecodeError */
-export function* readSnapshot(
-  parts: Iterable<Uint8Array>,
-): Steps<{ state: KeyValueState; contents: Contents | undefined }> {
-  const reader = new StepReader(parts);
+export function readSnapshot(parts: Iterable<Uint8Array>): { state: KeyValueState; contents: Contents | undefined } {
+  const reader = new PartsReader(parts);
   const start = reader.u32("key length");
   const state = new KeyValueState();
-  let isRead = false;
   try {
-    const contents = start === revisionsMark ? yield* readContents(reader, state) : undefined;
-    if (contents === undefined) yield* readEntries(reader, start, state);
+    const contents = start === revisionsMark ? readContents(reader, state) : undefined;
+    if (contents === undefined) readEntries(reader, start, state);
     reader.end("key-value snapshot");
-    yield* state.sort();
-    isRead = true;
+    state.sort();
     return { state, contents };
-  } finally {
-    if (!isRead) state.entries.close();
-  }
-}
-
-class StepReader extends PartsReader {
-  #stepEnd = partBytes;
-
-  /** True once for about each part that was read. */
-  endsStep(): boolean {
-    if (this.offset < this.#stepEnd) return false;
-    this.#stepEnd = this.offset + partBytes;
-    return true;
+  } catch (failure) {
+    state.entries.close();
+    throw failure;
   }
 }
 
@@ -228,7 +214,7 @@ function* versionParts(
   return undefined;
 }
 
-function* readEntries(reader: StepReader, firstKeyBytes: number, state: KeyValueState): Steps {
+function readEntries(reader: PartsReader, firstKeyBytes: number, state: KeyValueState): void {
   const entry = new ByteWriter();
   for (let keyBytes = firstKeyBytes; keyBytes !== lastEntry; keyBytes = reader.u32("key length")) {
     readEntry(reader, keyBytes, entry);
@@ -236,7 +222,6 @@ function* readEntries(reader: StepReader, firstKeyBytes: number, state: KeyValue
     const found = state.find(bytes, 0, keyBytes);
     if (found === absent) state.addUnsorted(bytes, keyBytes);
     else state.entries.replace(found, bytes, keyBytes, bytes.length);
-    if (reader.endsStep()) yield;
   }
 }
 
@@ -253,7 +238,7 @@ function readEntry(reader: PartsReader, keyBytes: number, entry: ByteWriter): vo
   entry.raw(reader.raw(valueBytes, "value"));
 }
 
-function* readContents(reader: StepReader, state: KeyValueState): Steps<Contents> {
+function readContents(reader: PartsReader, state: KeyValueState): Contents {
   const version = reader.u32("version of the revisions");
   if (version !== 1 && version !== 2 && version !== 3)
     throw reader.error("version of the revisions", `1 to 3, got ${version}`);
@@ -275,14 +260,13 @@ function* readContents(reader: StepReader, state: KeyValueState): Steps<Contents
   for (let left = reader.u32("count of leases"); left > 0; left--) {
     const [low, high] = [reader.u32("lease"), reader.u32("lease")];
     leases.add(numberOf(low, high), reader.integer("seconds to live"), reader.integer("renewal"));
-    if (reader.endsStep()) yield;
   }
-  yield* new VersionsReader(reader, revisions, reader.u32("count of changes")).read();
+  new VersionsReader(reader, revisions, reader.u32("count of changes")).read();
   return contents;
 }
 
 class VersionsReader {
-  readonly #reader: StepReader;
+  readonly #reader: PartsReader;
   readonly #revisions: Revisions;
   readonly #changes: number;
   readonly #written = new WrittenEntries();
@@ -291,21 +275,19 @@ class VersionsReader {
   /** The change that wrote the last version; -1 for none. */
   #writtenBy = -1;
 
-  constructor(reader: StepReader, revisions: Revisions, changes: number) {
+  constructor(reader: PartsReader, revisions: Revisions, changes: number) {
     this.#reader = reader;
     this.#revisions = revisions;
     this.#changes = changes;
   }
 
-  *read(): Steps {
+  read(): void {
     const reader = this.#reader;
     for (let keyBytes = reader.u32("key length"); keyBytes !== lastEntry; keyBytes = reader.u32("key length")) {
       this.#readKey(keyBytes);
-      if (reader.endsStep()) yield;
     }
     for (let change = 0; change < this.#changes; change++) {
       this.#readChange(change);
-      if (reader.endsStep()) yield;
     }
     if (!this.#revisions.log.isWhole) throw reader.error("change", "one whose version is there");
   }

@@ -8,7 +8,6 @@
  * A snapshot captures the state without copying keys or values. It copies only their places, which are 10 bytes for
  * each key. Until the snapshot is released, changed entries move to another place.
  */
-import type { Steps } from "@synod/replica/internal";
 import { absent, keyHash, newKeyTables, tableOf } from "./key-table.ts";
 import { shardCount, shardOf, type Captured } from "./snapshot-order.ts";
 import { sortEntries } from "./sort-entries.ts";
@@ -148,8 +147,8 @@ export class KeyValueState {
     return number;
   }
 
-  *sort(): Steps {
-    yield* this.#sorted.fill(yield* sortEntries(this.entries, this.#size));
+  sort(): void {
+    this.#sorted.fill(sortEntries(this.entries, this.#size));
   }
 
   /** Puts a new entry into its table and its shard. */

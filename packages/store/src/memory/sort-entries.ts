@@ -4,7 +4,6 @@
  *
  *     head, 32 bits | how many of its bytes the key has, 3 bits | number of the entry, 29 bits
  */
-import type { Steps } from "@synod/replica/internal";
 import type { StoredEntries } from "./stored-entries.ts";
 
 const headBytes = 4;
@@ -14,8 +13,6 @@ const numberBits = 29;
 const fewKeys = 16;
 /** A pass skips at most this many common bytes. Its last key may differ at once, and then the others were read in vain. */
 const maxSkippedBytes = 512;
-/** A step reads this many keys. */
-const stepKeys = 4096;
 /** The positions of an integer's halves in the byte order of this machine. */
 const [high = 1, low = 0] = new Uint32Array(BigUint64Array.of(1n).buffer);
 
@@ -27,7 +24,7 @@ interface Run {
 }
 
 /** The entries with the numbers below `count`, in the order of their keys. No two keys may be equal. */
-export function* sortEntries(entries: StoredEntries, count: number): Steps<Int32Array> {
+export function sortEntries(entries: StoredEntries, count: number): Int32Array {
   const numbers = new Int32Array(count).map((_, number) => number);
   const integers = new BigUint64Array(count);
   const halves = new Uint32Array(integers.buffer);
@@ -40,12 +37,11 @@ export function* sortEntries(entries: StoredEntries, count: number): Steps<Int32
   const runs: Run[] = [{ start: 0, end: count, shared: 0 }];
   for (let run = runs.pop(); run !== undefined; run = runs.pop()) {
     const { start, end } = run;
-    const shared = yield* sharedBytesOf(entries, numbers.subarray(start, end), run.shared);
+    const shared = sharedBytesOf(entries, numbers.subarray(start, end), run.shared);
     for (let at = start; at < end; at++) {
       const number = numbers[at] ?? 0;
       halves[2 * at + high] = entries.keyHead(number, shared);
       halves[2 * at + low] = (Math.min(headBytes, entries.keyBytes(number) - shared) << numberBits) | number;
-      if (at % stepKeys === 0) yield;
     }
     integers.subarray(start, end).sort();
     for (let at = start; at < end; at++) numbers[at] = (halves[2 * at + low] ?? 0) % 2 ** numberBits;
@@ -53,18 +49,16 @@ export function* sortEntries(entries: StoredEntries, count: number): Steps<Int32
       while (next < end && isSameHead(first, next)) next += 1;
       if (next - first > fewKeys) runs.push({ start: first, end: next, shared: shared + headBytes });
       else if (next - first > 1) numbers.subarray(first, next).sort(byKey);
-      if (Math.floor(first / stepKeys) < Math.floor(next / stepKeys)) yield;
     }
   }
   return numbers;
 }
 
 /** The length of a beginning that all these keys share. It has at least `known` bytes. */
-function* sharedBytesOf(entries: StoredEntries, numbers: Int32Array, known: number): Steps<number> {
+function sharedBytesOf(entries: StoredEntries, numbers: Int32Array, known: number): number {
   let shared = known + maxSkippedBytes;
   for (let at = 0; at < numbers.length && shared > known; at++) {
     shared = entries.firstDifference(numbers[0] ?? 0, numbers[at] ?? 0, known, shared);
-    if ((at + 1) % stepKeys === 0) yield;
   }
   return shared;
 }

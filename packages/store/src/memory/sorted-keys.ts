@@ -7,7 +7,6 @@
  * each key, a head: the four bytes after the common beginning of all its keys (as in a prefix B-tree: Bayer and
  * Unterauer, *Prefix B-trees*, 1977).
  */
-import type { Steps } from "@synod/replica/internal";
 
 /** A block that has grown to this many keys becomes two. */
 const mostKeys = 512;
@@ -46,14 +45,13 @@ export class SortedKeys {
   }
 
   /** Adds the first entries, in the order of their keys. */
-  *fill(sorted: Int32Array): Steps {
+  fill(sorted: Int32Array): void {
     for (let at = 0; at < sorted.length; at += firstKeys) {
       const numbers = sorted.subarray(at, at + firstKeys);
       const block = this.#newBlock(this.#blocks.length, this.#keys.key(numbers[0] ?? 0));
       block.numbers.set(numbers);
       block.size = numbers.length;
       this.#readHeads(block);
-      yield;
     }
   }
 

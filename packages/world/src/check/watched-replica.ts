@@ -3,7 +3,6 @@
  * writes.
  */
 import type { Replica } from "@synod/machines";
-import { restoreSteps } from "@synod/machines/internal";
 import { crc32c } from "@synod/wire";
 
 export interface ReplicaWatch {
@@ -23,7 +22,6 @@ export interface ReplicaWatch {
 export function watchReplica(replica: Replica, watch: ReplicaWatch): () => void {
   const apply = replica.apply.bind(replica);
   const restore = replica.restore.bind(replica);
-  const restoreInSteps = replica[restoreSteps].bind(replica);
   const snapshot = replica.snapshot.bind(replica);
   const compare = (): void => watch.holds(replica.appliedSlot, checksumOf(snapshot()));
   replica.apply = (slot, value, respond) => {
@@ -31,17 +29,10 @@ export function watchReplica(replica: Replica, watch: ReplicaWatch): () => void 
     watch.applied(slot);
     if (watch.isCompared(slot)) compare();
   };
-  const restored = (): void => {
-    watch.restored(replica.appliedSlot);
-    compare();
-  };
   replica.restore = (parts, expectedSlot) => {
     restore(parts, expectedSlot);
-    restored();
-  };
-  replica[restoreSteps] = function* (parts, expectedSlot) {
-    yield* restoreInSteps(parts, expectedSlot);
-    restored();
+    watch.restored(replica.appliedSlot);
+    compare();
   };
   replica.snapshot = () => {
     const slot = replica.appliedSlot;

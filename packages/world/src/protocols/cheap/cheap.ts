@@ -24,7 +24,7 @@ import { withTimeout } from "../multi/timeouts.ts";
 import { audited } from "../multi/audited-acceptor.ts";
 import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
 import { accessOf, type MultiRole } from "../multi/multi.ts";
-import { drawPaceWithSteps, Replicas } from "../stores/replicas.ts";
+import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
 import { drawStaleReads } from "../stores/stale-reads.ts";
 import { StatusCount } from "../stores/status-count.ts";
 import { realStoreParts } from "../stores/store-crowd.ts";
@@ -104,7 +104,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
         ...servers.serving(proposingDue(options, life, checkers), life),
         memberships: multi.firstMemberships(configuration),
       }),
-    pace: drawPaceWithSteps(randomness, setting.longValues),
+    pace: drawPaceByBytes(randomness, setting.longValues),
     reached,
   });
   const watcher = new CheapWatcher({

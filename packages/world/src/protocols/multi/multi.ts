@@ -34,7 +34,7 @@ import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
 import { realLockParts, type LockParts } from "../stores/lock-crowd.ts";
 import { delicateSituations, situations } from "./situations.ts";
 import { MultiWatcher } from "./watcher.ts";
-import { drawPaceWithSteps, Replicas } from "../stores/replicas.ts";
+import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
 import { realLogParts, type RoleLogParts } from "../stores/role-log.ts";
 import { drawStaleReads } from "../stores/stale-reads.ts";
 import { StatusCount } from "../stores/status-count.ts";
@@ -138,7 +138,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
         life,
       ),
     snapshots: parts.snapshots,
-    pace: drawPaceWithSteps(randomness, setting.longValues),
+    pace: drawPaceByBytes(randomness, setting.longValues),
     reached,
     refused: (node, why) => report("replicas", `node ${node} was sent what is no snapshot: ${why}`),
   });

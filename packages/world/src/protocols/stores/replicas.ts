@@ -13,7 +13,7 @@ import { survivingSnapshot } from "./surviving-snapshot.ts";
 /** The options that determine when a snapshot is due, and how it is sent. */
 export type SnapshotPace = Pick<
   ReplicationOptions<unknown, unknown>,
-  "snapshotBytes" | "snapshotSlots" | "snapshotPartBytes" | "installTurnMs"
+  "snapshotBytes" | "snapshotSlots" | "snapshotPartBytes"
 >;
 
 /**
@@ -25,12 +25,6 @@ export function drawPaceByBytes(randomness: Randomness, longValues = false): Sna
     snapshotBytes: randomness.pick([200, 2000, 20_000]),
     snapshotPartBytes: drawPartBytes(randomness.stream("parts"), longValues),
   };
-}
-
-/** The same for replicas with memberships, which may also install a snapshot in steps. */
-export function drawPaceWithSteps(randomness: Randomness, longValues?: boolean): SnapshotPace {
-  const pace = drawPaceByBytes(randomness, longValues);
-  return randomness.stream("steps").chance(0.5) ? { ...pace, installTurnMs: 0 } : pace;
 }
 
 /**
