@@ -1,4 +1,4 @@
-/** Runs the server for clients of etcd in the thread of a node, and gives it certificates and metrics. */
+/** Runs the server for clients of etcd in a node's state thread, and gives it certificates and metrics. */
 import { mayPass, pause, type NoticeEvent } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { errorMessage } from "@synod/storage/internal";
