@@ -78,7 +78,7 @@ test.each([
 });
 
 test("a passphrase is a secret as the only line, or after literal:", () => {
-  const phrase = "a secret for this test";
+  const phrase = "a secret for this test, and no other";
   expect(textsOf("", phrase, "")).toEqual([phrase]);
   expect(textsOf(`literal:${phrase}`, secret, `literal: ${comment}`)).toEqual([phrase, secret, comment]);
 });

@@ -23,7 +23,7 @@ const mistakes: readonly (readonly [RegExp, string])[] = [
   [/^(export )?([A-Z_]{3,}|[a-z_]{3,}) ?=/, "has the form NAME=value"],
   [/^["']?(\$\{.*\}|\$\(.*\)|\$[A-Z_]+|\{\{.*\}\})["']?$/, "is a variable that was not replaced"],
   [/^<.*>$|^openssl\s|^[.~]?\/[\w./-]*\.[a-z]+$/, "is a placeholder, a command or the name of a file"],
-  [/^[A-Z][a-z]+ [a-z]+ |[,:] |\s.*[.!]$/, "is a sentence"],
+  [/^[A-Z][a-z]+ [a-z]+ |: |\s.*[.!]$/, "is a sentence"],
 ];
 
 /**
