@@ -199,9 +199,9 @@ export class EtcdServer implements AsyncDisposable {
     return listener.port;
   }
 
-  /** Whether clients need no login. False as long as the server does not know it. */
-  get hasLoginsOff(): boolean {
-    return this.#access.hasLoginsOff;
+  /** Tells one listener now and after each change whether clients need no login. They do as long as the server does not know it. */
+  followLogins(listener: (areOff: boolean) => void): void {
+    this.#access.followLogins(listener);
   }
 
   /** The port of the first address. */

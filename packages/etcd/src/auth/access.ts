@@ -54,9 +54,10 @@ export class Access {
     return accountsOf(this.#known.present ?? (await this.#known.reread()));
   }
 
-  /** False as long as this node does not know it. */
-  get hasLoginsOff(): boolean {
-    return this.#known.present?.accounts?.isEnabled === false;
+  /** See `EtcdServer.followLogins`. */
+  followLogins(listener: (areOff: boolean) => void): void {
+    this.#known.changed = () => listener(this.#known.present?.accounts?.isEnabled === false);
+    this.#known.changed();
   }
 
   /** The accounts with all changes that any node has acknowledged. */

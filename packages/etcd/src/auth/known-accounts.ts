@@ -41,6 +41,8 @@ export class KnownAccounts {
   #reading: Promise<AccountsCopy> | undefined;
   readonly #waiting: WaitingChange[] = [];
   #isWriting = false;
+  /** Called whenever `present` may have changed. */
+  changed: () => void = () => undefined;
 
   constructor(store: Store) {
     this.#store = store;
@@ -73,6 +75,7 @@ export class KnownAccounts {
       try {
         await this.reread();
         this.#isFollowing = true;
+        this.changed();
         for (;;) {
           const newer = await this.#store.accountsAfter(this.#copy?.version ?? 0, signal);
           if (newer !== undefined) this.#take(newer);
@@ -80,6 +83,7 @@ export class KnownAccounts {
       } catch {
         // Meanwhile each caller reads the accounts, and gets the error if that fails, too.
         this.#isFollowing = false;
+        this.changed();
       }
       await setTimeout(retryMs, undefined, { ref: false });
     }
@@ -154,6 +158,7 @@ export class KnownAccounts {
 
   #take(stored: Stored): AccountsCopy {
     if (this.#copy === undefined || stored.version > this.#copy.version) this.#copy = this.#copyOf(stored);
+    this.changed();
     return this.#copy;
   }
 

@@ -6,7 +6,6 @@ import { ReplicaStore, Store } from "@synod/etcd/internal";
 import type { Place, TlsKeys } from "@synod/transports/network";
 import { oneFullHandshake, RenewableKeys, showPlace, trustAnchorsOf } from "@synod/transports/internal/network";
 import type { Remote } from "comlink";
-import { setInterval } from "node:timers";
 import type { TlsOptions } from "node:tls";
 import { threadId } from "node:worker_threads";
 import type { NodeConfig } from "../config/node-config.ts";
@@ -107,6 +106,7 @@ class NodeServer {
   /** The second one is for leases. */
   readonly #connections: readonly [Connection, Connection];
   readonly #store: Store;
+  readonly #local: LocalNode;
   #server: EtcdServer | undefined;
 
   constructor(
@@ -127,7 +127,7 @@ class NodeServer {
     const sessions = new SessionStore(...this.#connections);
     // If the protocol has no revisions, the sessions refuse each call with that reason.
     this.#store = new Store(this.#connections[0].hasRevisions ? new ReplicaStore(sessions, local.replica) : sessions);
-    setInterval(() => local.admitStrangers(!this.#shown?.authority && this.#server?.hasLoginsOff === true), 50).unref();
+    this.#local = local;
   }
 
   async isLearner(): Promise<boolean> {
@@ -146,6 +146,7 @@ class NodeServer {
       }
     }
     if (server !== undefined) this.judge.oversee(server);
+    server?.followLogins((areOff) => this.#local.admitStrangers(areOff && !this.#shown?.authority));
     return server?.port ?? 0;
   }
 
@@ -156,6 +157,7 @@ class NodeServer {
   }
 
   async close(): Promise<void> {
+    this.#server?.followLogins(() => this.#local.admitStrangers(false));
     await this.#server?.close();
     for (const connection of this.#connections) connection.close();
     await this.#cluster.close();
