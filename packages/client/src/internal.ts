@@ -1,7 +1,6 @@
 /** The public names, and those that only Synod's own packages use, which may change in any release. */
 export * from "./index.ts";
 export { admit, defaultDeadlineMs } from "./base/admission.ts";
-export * from "./effect/machine.ts";
 export * from "./base/client-base.ts";
 export { ClientBase } from "./base/client-base.ts";
 export { LocalClients } from "./local-clients.ts";

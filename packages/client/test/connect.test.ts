@@ -9,7 +9,6 @@ import { pipeline } from "node:stream";
 import { MessageChannel } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Closed, connect, Unreachable } from "../src/index.ts";
-import type { LocalNode } from "../src/remote/local-node.ts";
 import { ClientNetwork } from "../src/remote/network.ts";
 
 /** A node that accepts every client and then stays silent. Returns its address. */
@@ -143,7 +142,7 @@ test("a client in the thread of an old node does not change to the recovered clu
     node.accept(port2);
     return port1;
   };
-  const local = { node: 1, openPort } as LocalNode;
+  const local = { node: 1, openPort };
   const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000, local });
   onTestFinished(() => network.close());
   expect([...network.endpoints]).toEqual([endpointOfNode(1)]);

@@ -8,7 +8,6 @@ import {
   Cancelled,
   Closed,
   CommandRefused,
-  jsonCodec,
   KeyValue,
   KeyValueClient,
   MachineHalted,
@@ -19,9 +18,7 @@ import {
   Timeout,
   UnreadableReply,
   type CallOptions,
-  type QueryOptions,
 } from "../src/index.ts";
-import { MachineClient, machineEffects } from "../src/internal.ts";
 import { scheduleOf } from "../src/effect/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
@@ -127,19 +124,6 @@ test("all operations work as effects", async () => {
     undefined,
     1,
   ]);
-});
-
-test("commands and queries of your own state machine work as effects", async () => {
-  const { connection } = connectToOneNode();
-  connection.close();
-  const client = new MachineClient<string, number, string, QueryOptions | undefined>(connection, jsonCodec());
-  client.command = (command) => (command === "" ? Promise.reject(new Closed()) : Promise.resolve(command.length));
-  client.query = (_query, options) => Promise.resolve(options);
-  const machine = machineEffects(client);
-  expect(await Effect.runPromise(machine.command("abc"))).toBe(3);
-  expect(await Effect.runPromise(Effect.flip(machine.command("")))).toBeInstanceOf(Closed);
-  const options = await Effect.runPromise(machine.query("how", { staleMs: 5 }));
-  expect(options).toMatchObject({ staleMs: 5, signal: expect.any(AbortSignal) });
 });
 
 test("each read passes on how old its answer may be", async () => {

@@ -54,16 +54,15 @@ test("a mark follows writes, nothing is due without writes, and a snapshot keeps
   expect(restarted.runDue()).toBe(0);
 });
 
-test("times begin only when all members have them, and then a node without them is too old", () => {
+test("times begin only when all members have them", () => {
   const leader = new Leader();
   leader.members = [newFacts, oldFacts];
   leader.put();
   leader.runDue();
-  expect([leader.machine.marks, leader.machine.needsLaterRelease(oldFacts)]).toEqual([undefined, false]);
+  expect(leader.machine.marks).toBeUndefined();
   leader.members = [newFacts, newFacts];
   leader.runDue();
   expect(leader.machine.marks).toEqual([{ revision: 2, atMs: 1001 }]);
-  expect([oldFacts, newFacts].map((facts) => leader.machine.needsLaterRelease(facts))).toEqual([true, false]);
 });
 
 test("a late mark changes nothing, and marks end with the history", () => {

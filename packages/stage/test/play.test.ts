@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "vitest";
 import { chapters, film, quorumsAt, readLink, scenarios, verdictAt, writeLink, type Film } from "../src/index.ts";
-import { LinkError, reasonsOf, sentenceOf, tell, type Move } from "../src/internal.ts";
+import { LinkError, sentenceOf, tell, type Move } from "../src/internal.ts";
 
 const play = (link: string): Film => film(readLink(link).play);
 
@@ -185,14 +185,6 @@ test("every chapter and each of its parts has a working link", () => {
   expect(() => readLink("chapter/none")).toThrow(/no chapter none/);
   expect(readLink("https://example.org/paxos/old-value.html")).toEqual(readLink("chapter/old-value"));
   expect(readLink("https://example.org/old-value.html#basic/no-failure")).toEqual(readLink("basic/no-failure"));
-});
-
-test("the quorums have the acceptor in common that reports the value", () => {
-  const { moments, quorums } = play("basic/proposer-fails");
-  const { acceptors, conclusion } = reasonsOf(moments[10] ?? new Map(), quorums) ?? {};
-  expect(acceptors?.filter(({ isShared }) => isShared).map(({ who }) => who)).toEqual(["acceptor 1"]);
-  expect(conclusion).toMatch(/V has 1 of the 2 votes.*must take V/);
-  expect(reasonsOf(moments.at(-1) ?? new Map(), quorums)?.conclusion).toMatch(/^V is chosen/);
 });
 
 test("clients of a replaced primary get contradicting answers", () => {

@@ -5,7 +5,7 @@
  */
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { commandKind } from "./format/key-value.ts";
-import { KeyValueMachine } from "./machine.ts";
+import type { KeyValueMachine } from "./machine.ts";
 import {
   readSnapshotStart,
   replicaParts,
@@ -14,17 +14,6 @@ import {
   startParts,
   type StateMachine,
 } from "@synod/replica/internal";
-
-/** For a state without defined machines. `withoutSessions` of `@synod/machines` also takes those, and explains the rest. */
-export function withoutSessions(
-  parts: Iterable<Uint8Array>,
-  machineName: string,
-  slot?: number,
-  isCurrent = false,
-): Generator<Uint8Array, undefined> {
-  const store = new KeyValueMachine();
-  return restoredParts(parts, { machineName, slot, isCurrent, store, machine: store });
-}
 
 interface Restoring {
   readonly machineName: string;

@@ -2,7 +2,6 @@
 export * from "./index.ts";
 export { encodeEntries, readEntries, type ChangePlace } from "./format/key-value.ts";
 export { isBytes, keyData, largeValueData, valueData } from "./format/data.ts";
-export { withoutSessions } from "./backup.ts";
 export * from "./format/types.ts";
 export * from "./format/commands.ts";
 export { encodeHistory, type HistoryRequest } from "./watches/history.ts";

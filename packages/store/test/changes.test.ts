@@ -12,11 +12,11 @@ import {
   readHistory,
   StoreError,
   readEntries,
-  withoutSessions,
   type ChangePlace,
   type HistoryPage,
 } from "../src/internal.ts";
 import { WaitingReads } from "@synod/replica/internal";
+import { withoutSessions } from "./without-sessions.ts";
 
 const client = addressOf("client", 7);
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes);

@@ -37,8 +37,8 @@ import {
   readHistory,
   readRangePage,
   StoreError,
-  withoutSessions,
 } from "../src/internal.ts";
+import { withoutSessions } from "./without-sessions.ts";
 
 const client = addressOf("client", 7);
 const bytes = (text: string) => new TextEncoder().encode(text);

@@ -22,7 +22,7 @@ import { LogTime, type TimeSource } from "./log-time.ts";
 import { NextVersions } from "./next-versions.ts";
 import { firstState, MachineState, RunningMachine, type TimerHost } from "./running-machine.ts";
 import { readValue, writeValue } from "./value-bytes.ts";
-import { fingerprintOf, has, Versions } from "./versions.ts";
+import { fingerprintOf, Versions } from "./versions.ts";
 
 /** No snapshot of the store begins like this. */
 const mark = 0xfffffffd;
@@ -86,13 +86,13 @@ export class StoreWithMachines implements StateMachine {
     return { now: this.#time.now, states: this.#states };
   }
 
-  /** The times of the store's revisions; undefined until all members run a release that has them. */
+  /** The times of the store's revisions; undefined until all members have been connected. */
   get marks(): readonly TimeMark[] | undefined {
     const state = this.#states.get(revisionTimes.name)?.state as ReturnType<typeof revisionTimes.initial> | undefined;
     return state?.marks;
   }
 
-  /** Undefined until all members run a release that has them. */
+  /** Undefined until all members have been connected. */
   get revoked(): ReadonlyMap<string, RevokedKey> | undefined {
     return (this.#states.get(revokedKeys.name)?.state as ReturnType<typeof revokedKeys.initial> | undefined)?.byKey;
   }
@@ -116,13 +116,6 @@ export class StoreWithMachines implements StateMachine {
 
   get facts(): NodeFacts {
     return this.#nextVersions.facts;
-  }
-
-  /** Whether a node with these facts runs a release that lacks a machine that has begun. */
-  needsLaterRelease(facts: NodeFacts): boolean {
-    const lacks = ({ name }: MachineDefinition): boolean => this.#states.has(name) && !has(facts, name, 1);
-    if ([revisionTimes, revokedKeys, backupRecord].some(lacks)) return true;
-    return this.hasMachines && facts["machines"] === undefined;
   }
 
   apply(command: ByteReader, reply: ByteWriter, slot?: number): void {

@@ -66,7 +66,7 @@ export function factOf(name: string, version: number): string {
 }
 
 /** Whether a node with these facts has the code of a version. */
-export function has(facts: NodeFacts | undefined, name: string, version: number): boolean {
+function has(facts: NodeFacts | undefined, name: string, version: number): boolean {
   const machines = facts?.["machines"];
   return Array.isArray(machines) && machines.includes(factOf(name, version));
 }

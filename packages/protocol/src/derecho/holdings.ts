@@ -35,10 +35,6 @@ export class Holdings {
     return this.#through;
   }
 
-  get size(): number {
-    return this.#values.size;
-  }
-
   valueOf(slot: Slot): Value | undefined {
     return this.#values.get(slot);
   }

@@ -8,7 +8,6 @@ export class ChosenLog {
   readonly #limits: Bounds;
   readonly #values = new Map<Slot, Value>();
   #trimmedThrough: Slot = 0;
-  #sizeBytes = 0;
 
   constructor(limits: Bounds) {
     this.#limits = limits;
@@ -23,10 +22,6 @@ export class ChosenLog {
     return this.#values.size;
   }
 
-  get sizeBytes(): number {
-    return this.#sizeBytes;
-  }
-
   get(slot: Slot): Value | undefined {
     return this.#values.get(slot);
   }
@@ -34,14 +29,12 @@ export class ChosenLog {
   keep(slot: Slot, value: Value): void {
     if (slot <= this.#trimmedThrough || this.#values.has(slot)) return;
     this.#values.set(slot, keptBytes(value));
-    this.#sizeBytes += value.length;
   }
 
   forget(through: Slot): void {
     for (const [slot, value] of this.#values) {
       if (slot > through) continue;
       this.#values.delete(slot);
-      this.#sizeBytes -= value.length;
     }
     this.#trimmedThrough = Math.max(this.#trimmedThrough, through);
   }

@@ -18,7 +18,6 @@ export interface CastVote {
 export class VoteLog {
   readonly #votes = new Map<Slot, CastVote>();
   #stableThrough: Slot = 0;
-  #sizeBytes = 0;
   #highest: Slot = 0;
 
   /** All slots up to here are on disk at 2f+1 learners, so no votes for them are kept. */
@@ -34,17 +33,12 @@ export class VoteLog {
     return this.#votes.size;
   }
 
-  get sizeBytes(): number {
-    return this.#sizeBytes;
-  }
-
   voteFor(slot: Slot): CastVote | undefined {
     return this.#votes.get(slot);
   }
 
   cast(slot: Slot, ballot: Ballot, digest: Uint8Array, value: Value, isPermitted: boolean): void {
     if (slot <= this.#stableThrough) return;
-    this.#sizeBytes += value.length - (this.#votes.get(slot)?.value.length ?? 0);
     this.#votes.set(slot, { ballot, digest, key: keyOf(digest), value, isPermitted });
     this.#highest = Math.max(this.#highest, slot);
   }
@@ -55,7 +49,6 @@ export class VoteLog {
     for (const [slot, { value }] of this.#votes) {
       if (slot > through) continue;
       this.#votes.delete(slot);
-      this.#sizeBytes -= value.length;
     }
   }
 

@@ -26,10 +26,6 @@ export class Tally {
     return this.#ballot;
   }
 
-  get voters(): AcceptorSet {
-    return this.#voters;
-  }
-
   get values(): readonly Value[] {
     return this.#votes.map(({ value }) => value);
   }

@@ -209,21 +209,6 @@ export interface Judgement {
   readonly breach: Breach | undefined;
 }
 
-/**
- * Finds the first moment at which the clients' answers could not come from a single copy. Undefined when there is none,
- * null when the operations of this protocol's clients are not known.
- *
- * @param lines the lines of the journal before the play
- */
-export function judge(
-  protocol: string,
-  messages: readonly TracedMessage[],
-  lines: readonly string[],
-): Breach | undefined | null {
-  const { isJudged, breach } = judgeClients(protocol, messages, lines);
-  return isJudged ? breach : null;
-}
-
 /** @param lines the lines of the journal before the play */
 export function judgeClients(
   protocol: string,

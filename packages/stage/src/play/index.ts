@@ -10,7 +10,6 @@ export * from "./moves.ts";
 export * from "./marks.ts";
 export { nameOf, namesOf } from "./names.ts";
 export * from "./quorums.ts";
-export * from "./reasons.ts";
 export * from "./rules.ts";
 export * from "./sentences.ts";
 export * from "./spectator.ts";

@@ -82,7 +82,7 @@ export class ChangesByKey {
     for (; this.#next < end; this.#next++) {
       const key = state.entries.versions.key(log.keyOf(this.#next));
       const name = byteString(key, 0, Math.min(key.length, indexedKeyBytes));
-      this.#earlier.push(this.#writes.add(name, this.#next, 0) ?? -1);
+      this.#earlier.push(this.#writes.add(name, this.#next) ?? -1);
     }
   }
 }

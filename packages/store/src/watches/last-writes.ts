@@ -9,14 +9,11 @@ export interface LastWrite {
   /** The name of the part. */
   readonly part: string;
   readonly slot: number;
-  /** The place of the command in the slot. */
-  readonly index: number;
 }
 
 interface Branch {
   readonly part: string;
   slot: number;
-  index: number;
   /** The latest slot of all in this branch. */
   latest: number;
   readonly priority: number;
@@ -31,15 +28,10 @@ export class LastWrites {
   #replacedSlot: number | undefined;
 
   /** Adds a write that comes after all others. Returns the slot of the part's write before it, if there is one. */
-  add(part: string, slot: number, index: number): number | undefined {
+  add(part: string, slot: number): number | undefined {
     this.#replacedSlot = undefined;
-    this.#root = this.#addTo(this.#root, part, slot, index);
+    this.#root = this.#addTo(this.#root, part, slot);
     return this.#replacedSlot;
-  }
-
-  /** Forgets a part, unless it was written again after that slot. */
-  forget(part: string, slot: number): void {
-    this.#root = without(this.#root, part, slot);
   }
 
   clear(): void {
@@ -50,20 +42,19 @@ export class LastWrites {
   find(beginning: string, slot: number): readonly LastWrite[] {
     const found: LastWrite[] = [];
     collect(this.#root, beginning, slot, found);
-    return found.sort((one, other) => one.slot - other.slot || one.index - other.index);
+    return found.sort((one, other) => one.slot - other.slot);
   }
 
-  #addTo(branch: Branch | undefined, part: string, slot: number, index: number): Branch {
+  #addTo(branch: Branch | undefined, part: string, slot: number): Branch {
     if (branch === undefined) {
       this.#added += 1;
-      return { part, slot, index, latest: slot, priority: scatter(this.#added), left: undefined, right: undefined };
+      return { part, slot, latest: slot, priority: scatter(this.#added), left: undefined, right: undefined };
     }
     if (part === branch.part) {
       this.#replacedSlot = branch.slot;
       branch.slot = slot;
-      branch.index = index;
     } else if (part < branch.part) {
-      const left = this.#addTo(branch.left, part, slot, index);
+      const left = this.#addTo(branch.left, part, slot);
       branch.left = left;
       if (left.priority > branch.priority) {
         branch.left = left.right;
@@ -71,7 +62,7 @@ export class LastWrites {
         return measured(branch, left);
       }
     } else {
-      const right = this.#addTo(branch.right, part, slot, index);
+      const right = this.#addTo(branch.right, part, slot);
       branch.right = right;
       if (right.priority > branch.priority) {
         branch.right = right.left;
@@ -92,25 +83,6 @@ function measured(...branches: readonly [Branch, ...Branch[]]): Branch {
     last = branch;
   }
   return last;
-}
-
-function without(branch: Branch | undefined, part: string, slot: number): Branch | undefined {
-  if (branch === undefined) return undefined;
-  if (part === branch.part) return branch.slot > slot ? branch : joined(branch.left, branch.right);
-  if (part < branch.part) branch.left = without(branch.left, part, slot);
-  else branch.right = without(branch.right, part, slot);
-  return measured(branch);
-}
-
-/** Joins two branches. All names in the first one come before those in the second one. */
-function joined(left: Branch | undefined, right: Branch | undefined): Branch | undefined {
-  if (left === undefined || right === undefined) return left ?? right;
-  if (left.priority > right.priority) {
-    left.right = joined(left.right, right);
-    return measured(left);
-  }
-  right.left = joined(left, right.left);
-  return measured(right);
 }
 
 function collect(branch: Branch | undefined, beginning: string, slot: number, found: LastWrite[]): void {

@@ -35,10 +35,6 @@ export class Auditor {
     return this.#undecided;
   }
 
-  get parts(): number {
-    return this.#settled.length / keyNames.length;
-  }
-
   /**
    * Reads the keys of a part once more, and checks the part. Resolves with a description of the contradiction, if there
    * is one.

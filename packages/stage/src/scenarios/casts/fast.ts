@@ -114,10 +114,6 @@ export class FastPlay {
     this.stage.crash(...nodes.flatMap(rolesOf));
   }
 
-  restartNodes(...nodes: readonly number[]): void {
-    this.stage.restart(...nodes.flatMap(rolesOf));
-  }
-
   /** Runs until a condition is true for the leader, and returns the leader's node. */
   awaitLeader(nodes: readonly number[], isSo: (status: RoleStatus) => boolean = () => true): number {
     const end = this.stage.now + 20 * usual.electionTicks;

@@ -4,7 +4,7 @@
 import { limits, type Address, type Change, type QuorumSystem } from "@synod/protocol";
 import * as cheap from "@synod/protocol/cheap";
 import * as multi from "@synod/protocol/internal/multi";
-import { Stage, type Sent } from "../../stage.ts";
+import { Stage } from "../../stage.ts";
 import { seededRandom } from "../../simulated/random.ts";
 import { showMembers, type ShowBytes } from "../../trace/show.ts";
 import type { Outcome, Scenario, Trace } from "../../trace/trace.ts";
@@ -223,11 +223,6 @@ function configurationOf(settings: MultiSettings, timing: multi.Timing): multi.C
   return auxiliaries > 0
     ? cheap.configurationOf(nodes - auxiliaries, auxiliaries, changes)
     : multi.configurationOf(nodes, changes);
-}
-
-/** Is it a message about this slot, of this kind? */
-export function isAbout(kind: multi.Message["kind"], slot: number): (sent: Sent<multi.Message>) => boolean {
-  return ({ message }) => message.kind === kind && "slot" in message && message.slot === slot;
 }
 
 /** A scenario of the protocol multi that begins when node 1 leads and the clients have sessions. */
