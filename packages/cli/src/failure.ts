@@ -51,6 +51,14 @@ export class CommandFailed extends Data.TaggedError("CommandFailed")<{ readonly 
   override readonly [Runtime.errorReported] = false;
 }
 
+/** Converts a rejection, such as that of a client's call, into an error of the program. */
+export function attempt<Done>(run: () => Promise<Done>): Effect.Effect<Done, ProgramError> {
+  return Effect.tryPromise({
+    try: run,
+    catch: (failure) => new ProgramError({ message: failure instanceof Error ? failure.message : String(failure) }),
+  });
+}
+
 /** Reads what the user gave, such as a link, and converts an error in it into an error of the command. */
 export function readInput<Read>(command: string, read: () => Read): Effect.Effect<Read, ProgramError> {
   return Effect.try({

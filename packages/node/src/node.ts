@@ -19,7 +19,14 @@ import { ConfigurationError, type ClusterOptions } from "@synod/cluster";
 import { attempt, modulesOf, quotaOf, recordVersion, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import { errorMessage, nodeFiles, StorageError } from "@synod/storage/internal";
-import { nameSaid, RenewableKeys, showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
+import {
+  nameSaid,
+  readObject,
+  RenewableKeys,
+  showPlace,
+  type Place,
+  type TlsKeys,
+} from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
@@ -268,7 +275,7 @@ export class Node implements AsyncDisposable {
 
   /** Answers a question of a client to this node. Question and answer are JSON. */
   async answer({ text, may }: Question): Promise<string | undefined> {
-    const question = readQuestion(text);
+    const question = readObject(text);
     const { id, ask, backup, isCancelled } = question;
     if (ask === "status") return JSON.stringify({ id, answer: await this.#sharedStatus() });
     if (ask === "peer" && this.#peer !== undefined)
@@ -330,13 +337,4 @@ export const makeNodeFolder = Effect.fnUntraced(function* (
 
 export function optionsOf(config: NodeConfig): ClusterOptions {
   return { ...Struct.pick(config, clusterSettings), machine: config.machine, nodes: Object.keys(config.nodes).length };
-}
-
-function readQuestion(text: string): Readonly<Record<string, unknown>> {
-  try {
-    return Object(JSON.parse(text));
-  } catch (failure) {
-    if (!(failure instanceof SyntaxError)) throw failure;
-    return {};
-  }
 }

@@ -133,7 +133,7 @@ test.for([
 
 test("a write to the index returns the one before it with the same key", () => {
   const writes = new LastWrites();
-  const earlier = ["a", "a", "b", "a", "b"].map((key, slot) => writes.add(key, slot, 0));
+  const earlier = ["a", "a", "b", "a", "b"].map((key, slot) => writes.add(key, slot));
   expect(earlier).toEqual([undefined, 0, undefined, 1, 2]);
 });
 

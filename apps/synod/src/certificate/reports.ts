@@ -10,8 +10,8 @@ import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import type { X509Certificate } from "node:crypto";
 import { join } from "node:path";
-import { ProgramError } from "@synod/cli/failure";
-import { attempt, connectWith, reach, settingsOf, type Place } from "../remote/reach.ts";
+import { attempt, ProgramError } from "@synod/cli/failure";
+import { connectWith, reach, settingsOf, type Place } from "../remote/reach.ts";
 
 export interface NodeReport {
   readonly node: number;

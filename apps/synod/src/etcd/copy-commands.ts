@@ -27,11 +27,11 @@ import * as Flag from "effect/cli/Flag";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { json, plainFlag } from "@synod/cli/command-line";
-import { failWith, ProgramError, Unfinished } from "@synod/cli/failure";
+import { attempt, failWith, ProgramError, Unfinished } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
 import { pathFlag } from "@synod/cli/path-flag";
 import { openLine } from "@synod/cli/progress-line";
-import { attempt, place, reach, type Place } from "../remote/reach.ts";
+import { place, reach, type Place } from "../remote/reach.ts";
 import { writeBackup } from "../remote/write-backup.ts";
 import { endpointsOf } from "./endpoints.ts";
 

@@ -6,10 +6,10 @@ import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { plainFlag } from "@synod/cli/command-line";
-import { failWith, ProgramError } from "@synod/cli/failure";
+import { attempt, failWith, ProgramError } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
 import { pathFlag } from "@synod/cli/path-flag";
-import { attempt, place, reach, type Place } from "../remote/reach.ts";
+import { place, reach, type Place } from "../remote/reach.ts";
 
 type Asked = Place & {
   readonly passwordFile: Option.Option<string>;

@@ -1,5 +1,6 @@
 /** `synod history KEY` prints the changes of a key that the store still has, with their times. */
 import { internalsOf } from "@synod/client/internal";
+import { attempt } from "@synod/cli/failure";
 import type { KeyValueClient } from "@synod/client";
 import { showJson, textOrBase64 } from "@synod/client/internal/prompt";
 import { markOf, StoreError, type KeyChange, type KeyRecord, type TimeMark } from "@synod/machines/internal";
@@ -9,7 +10,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { json, wholeNumber } from "@synod/cli/command-line";
 import { print } from "@synod/cli/output";
-import { attempt, explained, following, place, reach, type Place } from "../remote/reach.ts";
+import { explained, following, place, reach, type Place } from "../remote/reach.ts";
 import { showTime } from "../time-flag.ts";
 import { changesUntilNow, marksOf } from "./past.ts";
 import { base64, counted, readKey, shortValue } from "./typed-key.ts";

@@ -1,6 +1,7 @@
 /**
  * `synod messages` prints each plain message when a member delivers it, until the reader ends.
  */
+import { attempt } from "@synod/cli/failure";
 import { firstRunning, showMessage, textOrBase64 } from "@synod/client/internal/prompt";
 import { maxNode } from "@synod/protocol/internal";
 import * as Effect from "effect/Effect";
@@ -10,7 +11,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { json, wholeNumber, wholeWord } from "@synod/cli/command-line";
 import { print } from "@synod/cli/output";
-import { attempt, following, place, reach, type Place } from "./reach.ts";
+import { following, place, reach, type Place } from "./reach.ts";
 
 interface Asked extends Place {
   readonly node: Option.Option<number>;

@@ -67,14 +67,6 @@ export async function explained<Answer>(
   }
 }
 
-/** Converts an error of a client into an error of the program. */
-export function attempt<Done>(ask: () => Promise<Done>): Effect.Effect<Done, ProgramError> {
-  return Effect.tryPromise({
-    try: ask,
-    catch: (failure) => new ProgramError({ message: failure instanceof Error ? failure.message : String(failure) }),
-  });
-}
-
 type Followed = Effect.Effect<void, ProgramError | Effect.Error<ReturnType<typeof print>>, Scope.Scope>;
 
 /**

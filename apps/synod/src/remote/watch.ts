@@ -1,6 +1,7 @@
 /**
  * `synod watch` prints the keys with a prefix and then each change, until the reader ends.
  */
+import { attempt } from "@synod/cli/failure";
 import type { Change } from "@synod/client";
 import { showKey, textOrBase64, visible, visibleBytes } from "@synod/client/internal/prompt";
 import * as Effect from "effect/Effect";
@@ -10,7 +11,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { json, wholeNumber } from "@synod/cli/command-line";
 import { print } from "@synod/cli/output";
-import { attempt, explained, following, place, reach, type Place } from "./reach.ts";
+import { explained, following, place, reach, type Place } from "./reach.ts";
 
 interface Asked extends Place {
   readonly prefix: string;

@@ -7,13 +7,14 @@ import { readRevokedKeys } from "@synod/machines/internal";
 import { Host } from "@synod/driver";
 import { NetworkTransport, Refused, type TlsKeys } from "@synod/transports/network";
 import {
+  certificateFaultOf,
   clientsOfProcess,
   drawClientNumbers,
   endpointOfNode,
-  certificateFaultOf,
   EndpointTaken,
   networkEndpointOf,
   parsePlace,
+  readObject,
 } from "@synod/transports/internal/network";
 import type { Endpoint } from "@synod/transports";
 import { newCodec } from "@synod/wire";
@@ -328,16 +329,6 @@ function withKeys(use: () => void): void {
   } catch (cause) {
     const message = `tls: expected PEM texts of the authority, the certificate and its key: ${String(cause)}`;
     throw new Unreachable({ message });
-  }
-}
-
-function readObject(text: string): Readonly<Record<string, unknown>> {
-  try {
-    return Object(JSON.parse(text));
-  } catch (failure) {
-    if (!(failure instanceof SyntaxError)) throw failure;
-    // The answer does not come from a node of this kind, so it contains nothing useful.
-    return {};
   }
 }
 

@@ -9,7 +9,7 @@ import { homeOf, nodeOf, roleOf, type Address, type RoleStatus } from "@synod/pr
 import { errorCode, errorMessage, StorageError } from "@synod/storage/internal";
 import type { Endpoint } from "@synod/transports";
 import { NetworkTransport, Refused, type Place } from "@synod/transports/network";
-import { endpointOfNode, networkEndpointOf, showPlace } from "@synod/transports/internal/network";
+import { endpointOfNode, networkEndpointOf, readObject, showPlace } from "@synod/transports/internal/network";
 import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { clearInterval, setInterval } from "node:timers";
@@ -328,7 +328,7 @@ export class NodeLink {
 
   /** Another node reports addresses, revoked keys, its latest start, or a digest of its applied commands. */
   #receiveReport(node: number, text: string): void {
-    const { nodes, clientUrls, revoked, start, applied, delivered } = readSaid(text);
+    const { nodes, clientUrls, revoked, start, applied, delivered } = readObject(text);
     this.revocations.add(revoked);
     this.#book.addHints(nodes);
     if (clientUrls !== undefined && this.clientUrls.hear(node, clientUrls, this.#book.numbers)) {
@@ -356,7 +356,7 @@ export class NodeLink {
   /** A text from a client is a question that is not part of the protocol. */
   #receiveQuestion(endpoint: Endpoint, text: string): void {
     const client = this.#gate.clientAt(endpoint);
-    const question = readSaid(text);
+    const question = readObject(text);
     // Each answer repeats the id, and a deeply nested one would overflow the stack.
     if (client === undefined || typeof question["id"] === "object") return;
     const holder = { ...this.#options, transport: this.transport, gate: this.#gate, revocations: this.revocations };
@@ -452,13 +452,4 @@ export class NodeLink {
 /** Whether another node answered at the address of the expected one. */
 function isElsewhere(why: Error): boolean {
   return why instanceof Refused && why.reason === "elsewhere";
-}
-
-function readSaid(text: string): Readonly<Record<string, unknown>> {
-  try {
-    return Object(JSON.parse(text));
-  } catch (failure) {
-    if (!(failure instanceof SyntaxError)) throw failure;
-    return {};
-  }
 }

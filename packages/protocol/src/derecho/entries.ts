@@ -1,18 +1,11 @@
 /** Checks log entries that are read from stable storage. */
+import { asLogged } from "../logged.ts";
 import type { Slot } from "../replication/messages.ts";
 import type { Entry, Message } from "./messages.ts";
 
 /** Returns a message from the log as an entry. @throws TypeError for a kind of message that is never logged */
 export function asEntry(message: Message): Entry {
-  switch (message.kind) {
-    case "Held":
-    case "Row":
-    case "View":
-    case "Trim":
-      return message;
-    default:
-      throw new TypeError(`expected Held, Row, View or Trim in the log, got ${message.kind}`);
-  }
+  return asLogged(message, ["Held", "Row", "View", "Trim"]);
 }
 
 /** The last slot of an entry, or 0 when it concerns none. */

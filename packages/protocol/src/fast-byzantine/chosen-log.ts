@@ -32,10 +32,7 @@ export class ChosenLog {
   }
 
   forget(through: Slot): void {
-    for (const [slot, value] of this.#values) {
-      if (slot > through) continue;
-      this.#values.delete(slot);
-    }
+    for (const slot of this.#values.keys()) if (slot <= through) this.#values.delete(slot);
     this.#trimmedThrough = Math.max(this.#trimmedThrough, through);
   }
 

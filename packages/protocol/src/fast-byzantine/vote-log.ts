@@ -46,10 +46,7 @@ export class VoteLog {
   stabilize(through: Slot): void {
     if (through <= this.#stableThrough) return;
     this.#stableThrough = through;
-    for (const [slot, { value }] of this.#votes) {
-      if (slot > through) continue;
-      this.#votes.delete(slot);
-    }
+    for (const slot of this.#votes.keys()) if (slot <= through) this.#votes.delete(slot);
   }
 
   /** All stored votes, in slot order. */

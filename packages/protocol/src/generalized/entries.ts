@@ -1,18 +1,10 @@
 /** Checks log entries that are read from stable storage. */
+import { asLogged } from "../logged.ts";
 import type { Entry, Message, Slot } from "./messages.ts";
 
 /** Returns a message from the log as an entry. @throws TypeError for a kind of message that is never logged */
 export function asEntry(message: Message): Entry {
-  switch (message.kind) {
-    case "Prepare":
-    case "Accept":
-    case "Accepted":
-    case "Chosen":
-    case "Trim":
-      return message;
-    default:
-      throw new TypeError(`expected Prepare, Accept, Accepted, Chosen or Trim in the log, got ${message.kind}`);
-  }
+  return asLogged(message, ["Prepare", "Accept", "Accepted", "Chosen", "Trim"]);
 }
 
 /**

@@ -38,6 +38,7 @@
  */
 import type { Ballot } from "../ballot.ts";
 import { layouts } from "../layout.ts";
+import type { Probe, ProbeReply } from "../leader/messages.ts";
 import { catchUpLayout, type CatchUpMessage, type Slot } from "../replication/messages.ts";
 import { serviceLayout, type ServiceMessage } from "../service.ts";
 import type { Value } from "../value.ts";
@@ -174,25 +175,6 @@ export interface HeartbeatAck {
   readonly slot: Slot;
   /** The number of commands that it has accepted there. */
   readonly accepted: number;
-}
-
-/**
- * A proposer that receives no heartbeats asks whether the acceptors receive any, so that it does not disturb a working
- * leader.
- */
-export interface Probe {
-  readonly kind: "Probe";
-  /** The number of this probe, counted by its proposer. */
-  readonly round: number;
-}
-
-export interface ProbeReply {
-  readonly kind: "ProbeReply";
-  readonly round: number;
-  /** The highest ballot promised. */
-  readonly promised: Ballot;
-  /** True when the acceptor has received no heartbeat for an election time. */
-  readonly leaderSilent: boolean;
 }
 
 export type Message =

@@ -7,6 +7,7 @@
 import { addressOf, nodeOf, roleOf, type Address } from "../address.ts";
 import { nextBallot, noBallot, type Ballot } from "../ballot.ts";
 import { Election } from "../leader/election.ts";
+import type { ProbeReply } from "../leader/messages.ts";
 import type { Random, RoleMachine, RoleStatus } from "../output.ts";
 import { isPhase1Quorum, type Shortage } from "../quorum.ts";
 import type { Slot } from "../replication/messages.ts";
@@ -14,7 +15,7 @@ import type { Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
 import type { Interference } from "./interference.ts";
 import { Leadership } from "./leadership.ts";
-import type { Entry, Heartbeat, Message, Prepare, ProbeReply, Promised, Rejected, Request } from "./messages.ts";
+import type { Entry, Heartbeat, Message, Prepare, Promised, Rejected, Request } from "./messages.ts";
 import { PaceKeeper } from "./pace.ts";
 import { isPlausible } from "./plausible.ts";
 import { Preparation } from "./preparation.ts";

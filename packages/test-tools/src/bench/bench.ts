@@ -10,7 +10,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Reads, Recovery } from "@synod/cli/command-line";
-import { ProgramError } from "@synod/cli/failure";
+import { attempt, ProgramError } from "@synod/cli/failure";
 import type { ClusterWork, Operation } from "./asking.ts";
 import { CostMeter, type Costs } from "./costs.ts";
 import { startFloor } from "./floor.ts";
@@ -135,13 +135,6 @@ export function makeFolder(parent: string | undefined): Effect.Effect<string, Pr
 /** The cluster and the floor are measured in turns, so that other work on this machine slows both equally. */
 const rounds = 4;
 const firstCommands = 1000;
-
-export function attempt<Answer>(run: () => Promise<Answer>): Effect.Effect<Answer, ProgramError> {
-  return Effect.tryPromise({
-    try: run,
-    catch: (cause) => new ProgramError({ message: cause instanceof Error ? cause.message : String(cause) }),
-  });
-}
 
 export function showBench(report: BenchReport): string {
   const { floor } = report;

@@ -9,9 +9,9 @@ import type * as Scope from "effect/Scope";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
-import type { ProgramError } from "@synod/cli/failure";
+import { attempt, type ProgramError } from "@synod/cli/failure";
 import { showBytes } from "@synod/client/internal/prompt";
-import { attempt, clusterOptionsOf, makeFolder, type BenchSettings } from "./bench.ts";
+import { clusterOptionsOf, makeFolder, type BenchSettings } from "./bench.ts";
 import { newClusterLoad, type ClusterLoad } from "./load.ts";
 import { rounded } from "./measure.ts";
 

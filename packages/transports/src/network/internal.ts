@@ -9,6 +9,7 @@ export { chainOf, keepChain, oneFullHandshake } from "./chain.ts";
 export { slowFrameMs, type PathProgress } from "./connection.ts";
 export { revocationListsIn, type RevocationLists } from "./crl.ts";
 export { lookups } from "./lookups.ts";
+export { readObject } from "./read-object.ts";
 export { secureContextOf } from "./sockets.ts";
 export { certificatesIn, keyIdOf, leadsTo, Trust } from "./trust.ts";
 export { trustAnchorsOf } from "./trust-anchors.ts";

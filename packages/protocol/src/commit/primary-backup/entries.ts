@@ -1,17 +1,11 @@
 /** Checks log entries that are read from stable storage, and defines the output of the roles of primary-backup. */
+import { asLogged } from "../../logged.ts";
 import type { Output as RoleOutput } from "../../output.ts";
 import type { Entry, Message } from "./messages.ts";
 
 /** Returns a message from the log as an entry. @throws TypeError for a kind of message that is never logged */
 export function asEntry(message: Message): Entry {
-  switch (message.kind) {
-    case "View":
-    case "Forward":
-    case "Transfer":
-      return message;
-    default:
-      throw new TypeError(`expected View, Forward or Transfer in the log, got ${message.kind}`);
-  }
+  return asLogged(message, ["View", "Forward", "Transfer"]);
 }
 
 /** These roles deliver nothing to a host, because they answer clients themselves. */

@@ -6,8 +6,8 @@
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { join } from "node:path";
-import { ProgramError } from "@synod/cli/failure";
-import { attempt, makeFolder } from "../bench.ts";
+import { attempt, ProgramError } from "@synod/cli/failure";
+import { makeFolder } from "../bench.ts";
 import { rounded } from "../measure.ts";
 import { serverSeconds } from "../networked/contender.ts";
 import { etcdVersion, startMembers } from "../networked/etcd-processes.ts";

@@ -8,8 +8,7 @@ import type * as Scope from "effect/Scope";
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ProgramError } from "@synod/cli/failure";
-import { attempt } from "../bench.ts";
+import { attempt, ProgramError } from "@synod/cli/failure";
 import type { Contender } from "./contender.ts";
 import { startServer, type Members } from "./processes.ts";
 

@@ -5,8 +5,8 @@
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { join } from "node:path";
-import type { ProgramError } from "@synod/cli/failure";
-import { attempt, makeFolder } from "../bench.ts";
+import { attempt, type ProgramError } from "@synod/cli/failure";
+import { makeFolder } from "../bench.ts";
 import { Meter, rounded, type Measurement } from "../measure.ts";
 import { serverSeconds, type Contender } from "./contender.ts";
 import { etcdVersion, startEtcd } from "./etcd-processes.ts";

@@ -3,8 +3,7 @@ import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import type { ProgramError } from "@synod/cli/failure";
-import { attempt } from "../bench.ts";
+import { attempt, type ProgramError } from "@synod/cli/failure";
 
 export class Server {
   readonly #command: string;

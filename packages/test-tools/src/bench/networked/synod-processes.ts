@@ -6,9 +6,8 @@ import { freePorts } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { join } from "node:path";
-import { ProgramError } from "@synod/cli/failure";
+import { attempt, ProgramError } from "@synod/cli/failure";
 import { synodCommand } from "../../synod-command.ts";
-import { attempt } from "../bench.ts";
 import type { Contender } from "./contender.ts";
 import { startServer, type Members } from "./processes.ts";
 
