@@ -141,6 +141,13 @@ const mistakes: Readonly<Record<string, readonly [finding: RegExp, write: Writer
       history.call(request, answered({ revision: 1, reply: isWrong ? rangeOf(1, record) : rangeOf(1) }));
     },
   ],
+  "a watch that begins at a revision that never existed, unlike one at an old revision": [
+    /never reached/,
+    (history, isWrong) => {
+      history.create(a, 2);
+      history.call({ kind: "watch" }, answered({ revision: isWrong ? 3 : 1 }));
+    },
+  ],
   "a read of a write that began later": [
     /goes back behind revision 2/,
     (history, isWrong) => {

@@ -179,10 +179,12 @@ export class Judge {
   }
 }
 
+/** As in etcd, a watch begins at the revision of its own node. */
 function isLinearizable({ request, result }: Call): boolean {
   return (
     result.kind === "answered" &&
     result.revision !== undefined &&
+    request.kind !== "watch" &&
     !(request.kind === "operation" && request.serializable)
   );
 }
