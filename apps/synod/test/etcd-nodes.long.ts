@@ -31,9 +31,9 @@ test("a thousand callers write over slow connections, and their values are not s
       expect(await member.post("kv/put", { key: "bA==", value })).toHaveProperty("header");
   };
   await Promise.all(members.flatMap((member) => Array.from({ length: 334 }, () => write(member))));
-  // Each of the 4 MB goes to two nodes.
+  // Each of the 4 MB goes to two nodes, and two thirds of them to the leader first.
   const sent = await Promise.all(members.map((member) => member.bytesToNodes()));
-  expect(sent.reduce((sum, bytes) => sum + bytes)).toBeLessThan(1.5 * 8_000_000);
+  expect(sent.reduce((sum, bytes) => sum + bytes)).toBeLessThan(1.5 * (8_000_000 + 2_700_000));
 });
 
 test("one stream keeps 10,000 leases of 10 s alive for a user, with nodes 5 ms apart", async ({ annotate }) => {
