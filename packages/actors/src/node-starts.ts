@@ -4,7 +4,8 @@
  *
  * Each start has a unique name. The folder contains the list of its starts. The latest start is also remembered by a
  * file beside the folder and by the other nodes. If the list lacks a remembered start, the folder is an old copy. A
- * start is added to the list before others learn of it, so a crash never makes a current folder look old.
+ * start is added to the list before others learn of it, so a crash never makes a current folder look old. Only the
+ * node itself compares, because it has the whole list, while a disconnected peer may remember an old start.
  */
 import { StorageError } from "@synod/storage";
 import { isFull, isThere, readIfThere, writeWholeFile, writeWholeFileLater } from "@synod/storage/internal";

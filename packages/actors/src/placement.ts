@@ -5,7 +5,10 @@ import { availableParallelism } from "node:os";
 
 export const placements = ["role", "node", "cluster"] as const;
 
-/** One thread for each role, one for all roles of a node, or one for all nodes. */
+/**
+ * One thread for each role, one for all roles of a node, or one for all nodes. With the last, a put wakes two threads instead of five,
+ * and V8 compiles the roles only once.
+ */
 export type Placement = (typeof placements)[number];
 
 /**

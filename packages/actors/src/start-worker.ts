@@ -15,7 +15,7 @@ export interface Script {
   readonly beside: string | undefined;
 }
 
-/** The thread of a node that runs alone in its process. */
+/** A thread of a node that runs alone in its process. */
 export interface SeparateThread {
   readonly script: Script;
   /** What the script needs beside the `ThreadSettings`. */

@@ -47,7 +47,10 @@ export function snapshotIntervalSlots(minSlots: number, parts: number): number {
   return minSlots * (1 << doublings);
 }
 
-/** The log grows to about the size of a large snapshot before the next one is due, and further while that is written. */
+/**
+ * The log grows to about the size of a large snapshot before the next one is due, and further while that is written. With a lower limit,
+ * the node with the oldest snapshot would usually lack values.
+ */
 export function neededLogBytes(snapshotBytes: number): number {
   return 2 * snapshotBytes;
 }

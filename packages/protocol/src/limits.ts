@@ -24,10 +24,7 @@ export const limits = {
   queueBytes: 8 * 1024 * 1024,
   /** Bytes of one value, which is a batch of requests. A single request is never larger. */
   valueBytes: 1024 * 1024,
-  /**
-   * The same in `multi` and `cheap`. Nodes of earlier releases accept less, so each cluster tells its clients its
-   * limit: see `Access`.
-   */
+  /** The same in `multi` and `cheap`. Each cluster tells its clients its limit: see `Access`. */
   largeValueBytes: 1792 * 1024,
   /**
    * A client closes a batch at this size, and a leader joins requests into one value up to it. Each thread spends about

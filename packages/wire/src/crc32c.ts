@@ -1,4 +1,5 @@
 /** CRC-32C, the Castagnoli checksum (RFC 3720 §12.1). Every frame and every log record has one. */
+// It is plain JavaScript, so it runs in threads, bundles and browsers.
 import library from "crc-32/crc32c.js";
 
 /** The polynomial 0x1EDC6F41, bit-reversed. */

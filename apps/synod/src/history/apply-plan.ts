@@ -1,6 +1,7 @@
 /**
  * Writes the steps of a restore. Each write compares the revision of its key, so a key that was written after the plan stays as
  * it is. A step that has taken effect changes nothing the second time, so a plan can be applied again after an interruption.
+ * An ordinary client does this, so the nodes need no code for it, and never stop serving.
  */
 import type { KeyValueClient } from "@synod/client";
 import { StoreError, type Comparison, type KeyRange, type KeyRecord, type Operation } from "@synod/machines/internal";

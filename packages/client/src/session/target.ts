@@ -6,7 +6,7 @@ import { addressOf, everyReplica, nodeOf, type Access, type Address, type Random
 
 /**
  * How long a learner that did not answer is not asked again, in milliseconds; twice as long if it then does not answer
- * either, and so on.
+ * either, and so on. Then the client returns to the leader's learner, because the others hear of a commit later.
  */
 const distrustMs = 1000;
 /** The time after which the replica that the caller named is asked again, if it did not answer. */

@@ -274,7 +274,7 @@ function checkDirection(caller: number, called: number): void {
  * The address of a node that is down may lead to this one, for example through an old answer of the DNS. Each call for that node would
  * otherwise replace the working connection to its caller.
  *
- * @param expected the nodes that the caller knows at the address; earlier releases name none
+ * @param expected the nodes that the caller knows at the address
  */
 function checkExpected(own: number, expected: unknown): void {
   if (!Array.isArray(expected) || expected.length === 0 || expected.includes(own)) return;

@@ -1,4 +1,4 @@
-/** The settings for a node on a network. They are plain data, because they are passed to the node's thread. */
+/** The settings for a node on a network. They are plain data, because they are passed to the node's threads. */
 import type { Access } from "@synod/protocol";
 import type { Permission, Place, TlsKeys } from "@synod/transports/network";
 

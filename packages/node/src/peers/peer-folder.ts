@@ -27,7 +27,10 @@ import { hasStarted } from "../recovery/node-folders.ts";
 import { readGeneration, writeGeneration } from "../network/generation.ts";
 import { isCount, isListOf, isText, lineageOf, readJson, recordOf } from "./peer-state.ts";
 
-/** These are all below the generation of the next recovery, which grows with the time. */
+/**
+ * A recovered peer draws one of this many generations, so that copies of its folder become different clusters. All are below the
+ * generation of the next recovery, which grows with the time.
+ */
 const generationsOfCopies = 100_000;
 
 /** The peer's name and address at its last start, for a start at which it does not find itself. */

@@ -76,7 +76,10 @@ export function lineageOf(founders: readonly Founder[]): NonNullable<Founder["re
   return founders[0]?.recovered ?? { cluster: clusterOf(founders), generation: 0 };
 }
 
-/** Identifies the cluster with these founders: a UUID of version 8 (RFC 9562 §5.8), as the name of every new cluster. */
+/**
+ * Identifies the cluster with these founders: a UUID of version 8 (RFC 9562 §5.8), as the name of every new cluster.
+ * It covers the tokens of their folders, so a cluster that is formed again is another one.
+ */
 export function clusterOf(founders: readonly Founder[]): string {
   const hex = createHash("sha256")
     .update(JSON.stringify(founders.map(({ name, token }) => [name, token])))

@@ -1,6 +1,7 @@
 /**
  * Compares a replayed state with the digests that the replicas have put into the log. A replay runs the code that it is given. If that
- * was edited under the same version, it makes a state that the cluster never had.
+ * was edited under the same version, it makes a state that the cluster never had. A difference is only a warning, because a machine
+ * that is not deterministic must still be recoverable.
  */
 import { headersOf, type Replica } from "@synod/machines/internal";
 import { crc32c } from "@synod/wire";

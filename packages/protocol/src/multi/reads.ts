@@ -114,7 +114,7 @@ export class PendingReads {
     return last !== undefined && last.round > this.#sent && this.#sent - this.#confirmed < this.depth;
   }
 
-  /** The nodes to ask for waiting reads: the smallest quorum of those that answer first, or undefined for all. */
+  /** The nodes to ask for waiting reads: the smallest quorum of those that answer first, so that the others sleep on; undefined for all. */
   get confirmers(): readonly number[] | undefined {
     if (!this.#wakesFew) return undefined;
     for (let count = 1; count < this.#quickest.length; count++) {

@@ -123,7 +123,7 @@ export class AcceptorLog {
 
   /**
    * A segment has ended. Frees the memory of all chosen values, except those that must stay, such as changes of members. Only a role
-   * that is behind needs them again.
+   * that is behind needs them again, and they would be a second copy of the store.
    */
   unload(mustStay: (value: Value) => boolean, readAgain: ReadAgain): void {
     this.#readAgain = readAgain;

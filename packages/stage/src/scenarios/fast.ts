@@ -160,7 +160,7 @@ export const fastScenarios: readonly Scenario[] = [
   ),
   fastScenario(
     "collapsed-roles",
-    "The roles of a node share a thread, the default deployment: the same messages, fewer delays",
+    "The roles of a node share a thread: the same messages, fewer delays",
     () => ({}),
     (play) => {
       play.stage.slow(collapsed);

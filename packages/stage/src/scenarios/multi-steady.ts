@@ -43,7 +43,7 @@ export const steadyScenarios: readonly Scenario[] = [
   ),
   multiScenario(
     "collapsed-roles",
-    "The roles of a node share a thread, the default deployment: the same code and messages, fewer delays",
+    "The roles of a node share a thread: the same code and messages, fewer delays",
     () => ({}),
     (play) => {
       play.stage.slow(collapsed);

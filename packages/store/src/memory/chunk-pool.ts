@@ -3,6 +3,7 @@
  *
  * Leaving that to the garbage collector fails twice: an idle thread rarely collects, and glibc keeps freed blocks below 32 MiB for
  * the process (`M_MMAP_THRESHOLD` in mallopt(3)). So chunks of the full size are cut from slabs of 32 MiB, which the pool frees itself.
+ * Resizable buffers would need no slabs, but V8 reads and writes them more slowly.
  */
 
 declare const crypto: { getRandomValues(words: Uint32Array): Uint32Array };

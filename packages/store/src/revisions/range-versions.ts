@@ -1,4 +1,7 @@
-/** Finds the versions that a range of keys has now, or had before a change of the log. */
+/**
+ * Finds the versions that a range of keys has now, or had before a change of the log. It follows the present keys and those deleted since
+ * back through their versions, so a put need not update a second index.
+ */
 import { mergeSorted } from "../merge-sorted.ts";
 import { isVersionWithin, type Bounds } from "./bounds.ts";
 import { none } from "./changes-log.ts";

@@ -1,6 +1,7 @@
 /**
  * The random numbers of a run. Each use has its own stream, so it does not influence the others. For example, a run
- * with one fault less still has the same delays and clients.
+ * with one fault less still has the same delays and clients. Calculate with them only in ways that give the same result
+ * in all JavaScript engines, so that a browser replays the same run.
  */
 import type { Random } from "@synod/protocol";
 import { seededRandom } from "@synod/stage";

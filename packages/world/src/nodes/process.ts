@@ -3,7 +3,7 @@
  * down. When it ends, its planned work is cancelled.
  *
  * It sleeps like a real thread: while its roles have nothing to do, only a frame wakes it, and then they learn how many ticks
- * have passed.
+ * have passed. So a run also finds a role that sleeps too long, or does not count the time of its sleep.
  */
 import { addressOf, nodeOf, roleOf, tickMilliseconds } from "@synod/protocol";
 import type { Address, NodeRole, Signatures } from "@synod/protocol";

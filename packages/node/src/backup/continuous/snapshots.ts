@@ -35,7 +35,7 @@ export async function uploadSnapshot(
   const parts = Math.ceil(file.info.sizeBytes / partBytes);
   for (let index = 0; index < parts; index++) {
     const part = file.read(index * partBytes, partBytes);
-    // This thread also serves the clients of etcd.
+    // This thread also answers health checks, and may run a user's program.
     await setImmediate(undefined, { signal });
     await archive.write(partName(folder, index), part);
   }

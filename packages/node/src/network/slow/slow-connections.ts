@@ -1,4 +1,7 @@
-/** Keeps `multi` and `cheap` working when a value takes longer from one node to another than the timeouts of the roles. */
+/**
+ * Keeps `multi` and `cheap` working when a value takes longer from one node to another than the timeouts of the roles.
+ * The roles know nothing of it: to them, the network has duplicated or lost a message, as it does in the simulator.
+ */
 import type { Host } from "@synod/driver";
 import { nodeOf, roleOf, type Address, type AnyMessage } from "@synod/protocol";
 import type { Message } from "@synod/protocol/multi";
