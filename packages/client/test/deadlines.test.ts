@@ -1,4 +1,5 @@
-import { newStore, Replica, StoreWithMachines } from "@synod/machines/internal";
+import { firstEntryOf, newStore, Replica, StoreWithMachines } from "@synod/machines/internal";
+import { addressOf } from "@synod/protocol";
 import { expect, test } from "vitest";
 import { KeyValueClient, LockLost } from "../src/index.ts";
 import { answerTo, failureOf, heldTime, pass } from "./client-time.ts";
@@ -71,6 +72,21 @@ test("many keys end in steps, in the same order on a replica that has restored a
     other.apply(other.appliedSlot + 1, node.runDue() ?? expect.unreachable(), () => undefined);
     expect([node.machine.store.size, other.digest()]).toEqual([left, node.replica.digest()]);
   }
+});
+
+test("a new leader ends all keys that are long overdue at once, and sets no time before one is due", async () => {
+  using node = open();
+  const { replica, machine, clock } = node;
+  await answerTo(
+    Promise.all(Array.from({ length: 10_001 }, (_, key) => node.client.put(`${key}`, "", { ttlMs: 100 }))),
+  );
+  const elect = (afterMs: number): readonly number[] => {
+    const entry = firstEntryOf(addressOf("proposer", 1), { wallClock: () => clock.nowMs + afterMs, random: () => 0 });
+    replica.apply(replica.appliedSlot + 1, entry, () => undefined);
+    return [machine.store.size, machine.contents.now - clock.nowMs];
+  };
+  expect(elect(50)).toEqual([10_001, 0]);
+  expect(elect(60_000)).toEqual([0, 60_000]);
 });
 
 test("keys still end after a leader's clock was a year ahead", async () => {

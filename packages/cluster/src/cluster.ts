@@ -53,7 +53,7 @@ import { rolesOf } from "./role-states.ts";
 import { storeModuleOf } from "./cluster-name.ts";
 import { quotaOf } from "./quota.ts";
 import { loadMachineIdentity, keyValueModule } from "./machine-module.ts";
-import { awaitExpiries, migrateStore, emptyCodec, requireReplica, requireVersions } from "./replicas.ts";
+import { migrateStore, emptyCodec, requireReplica, requireVersions } from "./replicas.ts";
 import { keepTrustedState, trustsOneNode } from "./trusted-state.ts";
 import { WrongService, type ConfigurationError } from "./errors.ts";
 import { checkOptions, type ClusterOptions } from "./options.ts";
@@ -162,8 +162,6 @@ export class Cluster implements AsyncDisposable {
     if (isOld) yield* requireReplica(cluster.machineClient(emptyCodec), isRepair);
     const mayBeEarlier = machineName === storeMachine && machine.factory !== "newStore";
     if (mayBeEarlier && plan.access.unordered !== true) yield* migrateStore(cluster.#connect(), onNotice);
-    if (isOld && machineName === storeMachine && plan.access.requests === "leader")
-      yield* awaitExpiries(cluster.#connect());
     yield* requireVersions(cluster.#machines, machines, supervisor);
     if (isRepair) yield* keepTrustedState(supervisor, onNotice);
     // After a start that failed, the log has no command for this version, so the earlier one may start again.

@@ -6,9 +6,8 @@ import type { Supervisor } from "@synod/actors";
 import { CommandRefused, MachineHalted, Timeout, type MachineClient } from "@synod/client";
 import type { Connection, MachineClients } from "@synod/client/internal";
 import type { MachineDefinition } from "@synod/machines";
-import { encodeFirstDeadline, readFirstDeadline, migrate } from "@synod/store/internal";
+import { migrate } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
-import * as Schedule from "effect/Schedule";
 import { ConfigurationError } from "./errors.ts";
 
 /**
@@ -59,21 +58,6 @@ export const migrateStore = Effect.fnUntraced(function* (connection: Connection,
     Effect.promise(() => migrated),
     migrationMs,
   );
-});
-
-/** Waits until the leader has deleted the keys whose deadline passed while the cluster was down, so that no read finds them. */
-export const awaitExpiries = Effect.fnUntraced(function* (connection: Connection) {
-  const startMs = Date.now();
-  const firstDeadline = Effect.tryPromise(() =>
-    connection.session.query(encodeFirstDeadline, readFirstDeadline, { deadlineMs: maxWaitMs }),
-  );
-  yield* firstDeadline.pipe(
-    Effect.repeat({ until: (atMs) => atMs > startMs, schedule: Schedule.spaced(10) }),
-    Effect.timeout(migrationMs),
-    // A cluster that has no majority yet starts anyway.
-    Effect.ignore,
-  );
-  connection.close();
 });
 
 /** A migration of a large state takes this long at most, in milliseconds. */

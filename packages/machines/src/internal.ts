@@ -9,7 +9,7 @@ export { backupRecord, maxEpochs, type BackupPlace, type BackupRecord, type Back
 export { builtInMachines, firstBuiltInMachines } from "./built-in.ts";
 export * from "./defined/calls.ts";
 export type { ErrorClasses } from "./defined/definition.ts";
-export { timeEntryFor, type TimeSource } from "./defined/log-time.ts";
+export { firstEntryOf, timeEntryFor, type TimeSource } from "./defined/log-time.ts";
 export { inProgramOnly, setDefinitionLoader, variantOf, type DefinitionLoader } from "./defined/registry.ts";
 export type { MachineState } from "./defined/running-machine.ts";
 export { StoreWithMachines, type MachinesHost } from "./defined/store-with-machines.ts";

@@ -106,6 +106,19 @@ describe.each([inOneProcess, overTheNetwork].map((open) => [open.name, open] as 
     expect(performance.now() - since).toBeGreaterThanOrEqual(ttlMs);
   });
 
+  test.each([
+    ["all nodes", [1, 2, 3]],
+    ["the majority", [1, 2]],
+  ])("the first calls after an outage of %s find no key whose deadline has passed meanwhile", async (_, down) => {
+    await client.put("login", "1", { ttlMs: 1000, ...patient });
+    const overMs = Date.now() + 2000;
+    await Promise.all(down.map(nodes.stop));
+    await vi.waitUntil(() => Date.now() > overMs, soon);
+    const calls = Promise.all([client.get("login", patient), client.cas("login", "1", "2", patient)]);
+    await Promise.all(down.map(nodes.start));
+    expect(await calls).toEqual([undefined, false]);
+  });
+
   test("the largest value is put with a time to live, updated and listed while a node is down", async () => {
     await nodes.stop(3);
     const texts = client.collection("large/", z.string());

@@ -50,6 +50,8 @@ export interface RoleContext {
   readonly newInterference: () => Interference;
   /** Whether the other nodes are in other processes. Then each message costs far more. */
   readonly hasNetwork?: boolean | undefined;
+  /** Makes the value that a new leader proposes before any request, and that every read at this leader sees. */
+  readonly firstValue?: (() => Uint8Array) | undefined;
 }
 
 /** Nodes that join a running cluster. */

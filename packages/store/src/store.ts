@@ -254,10 +254,6 @@ export class Store implements KeyWrites {
         return this.#leases.list(query, reply);
       case queryKind.laterLeases:
         return this.#leases.pageIds(query, reply);
-      case queryKind.firstDeadline:
-        query.end("first deadline");
-        reply.u8(replyKind.time);
-        return reply.integer(this.#revisions.leases.firstDeadlineMs);
       case queryKind.status:
         query.end("status");
         return writeStatus(reply, this.#status());

@@ -15,7 +15,7 @@ import {
   type SnapshotPart,
 } from "@synod/protocol/internal";
 import { leavingBacking, type Front } from "@synod/driver/internal";
-import { newInterference, timeEntryFor } from "@synod/machines/internal";
+import { firstEntryOf, newInterference, timeEntryFor } from "@synod/machines/internal";
 import type { ActorContext, HostedProtocol, Part } from "./hosted.ts";
 import { replicationOf } from "./replica.ts";
 
@@ -34,13 +34,14 @@ export function hosted<Message extends AnyMessage, Entry extends Message, Delive
     ...definition,
     ...(seals && ({ signs: true } as const)),
     newPart(role, settings, context) {
-      const { node, random, clock, hasNetwork, newMachine, signatures } = context;
+      const { node, random, clock, hasNetwork, newMachine, signatures, timeSource } = context;
       const machine = definition.newRole(role, settings, {
         node,
         random,
         clock,
         hasNetwork,
         digest,
+        firstValue: timeSource && (() => firstEntryOf(addressOf("proposer", node), timeSource)),
         newInterference: () => newInterference(newMachine()),
       });
       const part = { role: machine, backing: backingOf(definition, role, settings, machine, context) };

@@ -3,6 +3,7 @@
  *
  *     command    kind u8 | machine text | command text | input
  *     time       kind u8 | milliseconds since 1970 integer | seed integer
+ *     timeIfDue  the same
  *     activate   kind u8 | machine text | running version u32, or 0 | next version u32
  *     query      kind u8 | machine text | query text | lowest slot integer | 1 if it may wait u8 | known checksum u32 | input
  *     version    kind u8 | machine text | lowest version u32 | 1 if it may wait u8
@@ -18,7 +19,7 @@ import type { ErrorClasses } from "./definition.ts";
 import { errorFrom } from "./errors.ts";
 import { readValue, writeValue } from "./value-bytes.ts";
 
-export const callKind = { command: 30, time: 31, activate: 32, query: 33, version: 34 } as const;
+export const callKind = { command: 30, time: 31, activate: 32, query: 33, version: 34, timeIfDue: 44 } as const;
 export const outcomeKind = { answer: 0, error: 1 } as const;
 
 export interface MachineCall {
@@ -53,8 +54,8 @@ export function encodeMachineQuery(query: ByteWriter, { machine, name, input }: 
   writeValue(query, input);
 }
 
-export function encodeTime(command: ByteWriter, nowMs: number, seed: number): void {
-  command.u8(callKind.time);
+export function encodeTime(command: ByteWriter, nowMs: number, seed: number, kind: number = callKind.time): void {
+  command.u8(kind);
   command.integer(Math.max(0, Math.floor(nowMs)));
   command.integer(seed);
 }
@@ -103,7 +104,7 @@ export function readVersionReply(reply: ByteReader): RunningVersion {
   return { version, obstacle: obstacle === undefined ? undefined : { reason: String(reason), isFinal: !!isFinal } };
 }
 
-const leaderKinds: ReadonlySet<number> = new Set([callKind.time, callKind.activate]);
+const leaderKinds: ReadonlySet<number> = new Set([callKind.time, callKind.timeIfDue, callKind.activate]);
 
 /** Whether a client's request contains a command that only a leader may propose. */
 export function hasLeaderCommand(request: Uint8Array): boolean {

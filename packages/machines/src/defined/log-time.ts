@@ -11,8 +11,8 @@ export interface TimeSource {
   readonly random: () => number;
 }
 
-export function writeTime(command: ByteWriter, { wallClock, random }: TimeSource): void {
-  encodeTime(command, wallClock(), Math.floor(random() * 2 ** 53));
+export function writeTime(command: ByteWriter, { wallClock, random }: TimeSource, kind?: number): void {
+  encodeTime(command, wallClock(), Math.floor(random() * 2 ** 53), kind);
 }
 
 const timedKinds: ReadonlySet<number> = new Set([callKind.command, commandKind.timedTransaction]);
@@ -21,6 +21,11 @@ const timedKinds: ReadonlySet<number> = new Set([callKind.command, commandKind.t
 export function timeEntryFor(request: Uint8Array, proposer: number, source: TimeSource): Uint8Array | undefined {
   if (!isOfClient(request) || !hasCallOfKind(request, true, timedKinds)) return undefined;
   return encodeDue(proposer, [(command) => writeTime(command, source)]);
+}
+
+/** The first entry of a new leader. It ends the keys whose deadline has passed while the cluster had no leader. */
+export function firstEntryOf(proposer: number, source: TimeSource): Uint8Array {
+  return encodeDue(proposer, [(command) => writeTime(command, source, callKind.timeIfDue)]);
 }
 
 export class LogTime {

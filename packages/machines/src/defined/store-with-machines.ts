@@ -123,6 +123,7 @@ export class StoreWithMachines implements StateMachine {
       case callKind.command:
         return this.#command(command, reply, slot ?? 0);
       case callKind.time:
+      case callKind.timeIfDue:
         return this.#passTime(command, slot ?? 0);
       case callKind.activate:
         return this.#activate(command, slot ?? 0);
@@ -143,7 +144,7 @@ export class StoreWithMachines implements StateMachine {
 
   readonly touches = (command: ByteReader, touch: Touch): void => {
     const kind = command.source[command.offset];
-    if (kind === callKind.time) {
+    if (kind === callKind.time || kind === callKind.timeIfDue) {
       this.#timed.machines.forEach((name) => touch(partOf(name), true));
       // Keys may have expired.
       return this.store.storeVersion >= 3 ? touch(undefined, true) : undefined;
@@ -234,9 +235,10 @@ export class StoreWithMachines implements StateMachine {
   }
 
   #passTime(command: ByteReader, slot: number): void {
-    command.u8("kind");
+    const [kind, atMs] = [command.u8("kind"), command.integer("time")];
+    // The time never goes back, so a leader whose clock is wrong should not set it without need.
+    if (kind === callKind.timeIfDue && (this.store.deadlines?.firstMs ?? Infinity) > atMs) return;
     if (!this.hasMachines && this.store.storeVersion < 3) throw new RefusalError("no machine needs the time");
-    const atMs = command.integer("time");
     this.#time.advance(atMs, command.integer("seed"));
     this.store.passTime(this.#time.now, slot);
     this.lastDate = { slot, revision: Infinity, atMs };

@@ -10,6 +10,7 @@ import { Preparation } from "../leader/preparation.ts";
 import { RequestQueue } from "../leader/queue.ts";
 import { isPhase1Quorum, type Shortage } from "../quorum.ts";
 import { membersAmong, type Memberships } from "../reconfiguration/memberships.ts";
+import type { Value } from "../value.ts";
 import { Candidacy } from "./candidacy.ts";
 import { firstMemberships, type Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
@@ -41,6 +42,8 @@ export interface ProposerParts {
   readonly newRoster?: NewRoster;
   /** Needed if the configuration has leases. A thrifty leader also measures its round trips with it. */
   readonly clock?: Clock;
+  /** See `RoleContext`. */
+  readonly firstValue?: (() => Value) | undefined;
 }
 
 export class Proposer implements RoleMachine<Message, Entry, Delivery> {
@@ -53,6 +56,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   readonly #noRequests: RequestQueue;
   readonly #newRoster: NewRoster;
   readonly #clock: Clock | undefined;
+  readonly #firstValue: ProposerParts["firstValue"];
   readonly #leases: Leasing | undefined;
   readonly #clocks: ClockWatch | undefined;
   /** The grants for the ballot with which it leads or last led. */
@@ -78,11 +82,13 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   /** The number of reads that were answered under leases of its earlier leaderships. */
   #leasedReads = 0;
 
-  constructor(configuration: Configuration, node: number, random: Random, { newRoster, clock }: ProposerParts = {}) {
+  constructor(configuration: Configuration, node: number, random: Random, parts: ProposerParts = {}) {
+    const { newRoster, clock, firstValue } = parts;
     this.#configuration = configuration;
     this.#node = node;
     this.#newRoster = newRoster ?? (() => everyMember(configuration.identities));
     this.#clock = clock;
+    this.#firstValue = firstValue;
     this.#leases = leasing(configuration.lease, clock);
     this.#clocks = this.#leases && new ClockWatch(this.#leases);
     const first = firstMemberships(configuration);
@@ -337,6 +343,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
       this.#grants,
       this.#clock,
     );
+    if (this.#firstValue !== undefined) this.#leadership.agenda.beginWith(this.#firstValue());
     this.#transfers = new Transfers(this.#configuration, this.#node, this.#ballot, this.#leadership);
     this.#preparation = undefined;
     this.#election.led(this.#ballot);

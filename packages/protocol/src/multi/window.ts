@@ -39,6 +39,12 @@ export class Agenda {
     return this.#found === undefined;
   }
 
+  /** Proposes a value in the first free slot, as if phase 1 had found it there. So no read or request comes before it. */
+  beginWith(value: Value): void {
+    this.#recoverThrough += 1;
+    this.#found?.set(this.#recoverThrough, value);
+  }
+
   /** Phase 1 with future members has found values that may be chosen, up to this slot. */
   found(highest: Slot): void {
     this.#recoverThrough = Math.max(this.#recoverThrough, highest);

@@ -85,17 +85,6 @@ export function readStatus(reply: ByteReader): StoreStatus {
   };
 }
 
-/** A query for the earliest deadline of any key. Answered by `readFirstDeadline`. */
-export function encodeFirstDeadline(query: ByteWriter): void {
-  query.u8(queryKind.firstDeadline);
-}
-
-/** In milliseconds since 1970; Infinity if no key has a deadline. @throws StoreError, DecodeError */
-export function readFirstDeadline(reply: ByteReader): number {
-  expectReply(reply, "time");
-  return reply.integer("deadline") || Infinity;
-}
-
 /** @param isSet whether an operator has chosen the number */
 export function encodeSetQuota(command: ByteWriter, quotaBytes: number, isSet: boolean): void {
   command.u8(commandKind.setQuota);

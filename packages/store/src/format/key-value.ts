@@ -29,7 +29,7 @@ import { exactText, shortLength, tooLargeToStore } from "@synod/replica/internal
 import { asCopy, keyData, largeValueData, writeLargeValue } from "./data.ts";
 import { StoreError } from "./store-error.ts";
 
-/** The kinds from 30 to 34 belong to the defined machines that run beside the store. */
+/** The kinds from 30 to 34, and 44, belong to the defined machines that run beside the store. */
 export const commandKind = {
   put: 0,
   append: 1,
@@ -79,7 +79,6 @@ export const queryKind = {
   leaseKeys: 29,
   laterLeases: 35,
   lock: 43,
-  firstDeadline: 44,
   ifAccounts: commandKind.ifAccounts,
 } as const;
 export const replyKind = {
@@ -102,7 +101,6 @@ export const replyKind = {
   accountsWritten: 18,
   imported: 19,
   lock: 20,
-  time: 21,
 } as const;
 
 /** The next command to examine: its slot, and its position in the slot. */
