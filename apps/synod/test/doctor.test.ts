@@ -11,9 +11,10 @@ interface Differences extends Partial<NodeStatus> {
   /** Fields of all roles. */
   readonly all?: RoleStatus;
   readonly failed?: Readonly<Record<string, string>>;
+  readonly failureCode?: string;
 }
 
-function up(node: number, { all, failed = {}, ...status }: Differences = {}): SeenNode {
+function up(node: number, { all, failed = {}, failureCode, ...status }: Differences = {}): SeenNode {
   const own = {
     proposer: { leader: 1, commitPoint: 5000, membership: 0, members: "1,2,3", syncs: 1 },
     acceptor: { syncs: 900 },
@@ -23,7 +24,7 @@ function up(node: number, { all, failed = {}, ...status }: Differences = {}): Se
     const fields = { ...own[role], connectedNodes: "1,2,3,4,5", recentSyncMs: 2, ...all };
     const failure = failed[role];
     const report = failure === undefined ? { node, role, thread: 1, status: fields } : undefined;
-    return { node, role, running: failure === undefined, failure, report };
+    return { node, role, running: failure === undefined, failure, failureCode, report };
   });
   const usual = { cluster: "c", node, roles, release: "1.0.0", certificateEndsMs: inDays(31) };
   return {
@@ -114,7 +115,7 @@ test.each<readonly [string, readonly SeenNode[], readonly string[]]>([
   ["other commands", third({ all: { differentNodes: "1,2" } }), ["critical different 3,1,2"]],
   [
     "another state",
-    third({ failed: { learner: "node 3 has another state than the majority" } }),
+    third({ failed: { learner: "node 3 has another state than the majority" }, failureCode: "different" }),
     ["critical different 3"],
   ],
   ["a disk that has become slow", third({ all: { recentSyncMs: 80 } }), ["warning slow-disk 3"]],
@@ -177,7 +178,9 @@ test("the remedy for a lost disk depends on the kind of cluster", () => {
 });
 
 test("a node that may not open its files needs another owner, not another disk", () => {
-  const [problem] = diagnose(findings(third({ failed: { acceptor: "log: EACCES: permission denied" } }))).problems;
+  const [problem] = diagnose(
+    findings(third({ failed: { acceptor: "permission denied" }, failureCode: "EACCES" })),
+  ).problems;
   expect(problem?.remedy).toContain("chown -R");
 });
 

@@ -11,13 +11,20 @@ import type { ActorThread } from "./thread.ts";
 
 export type NodeStorage = Readonly<Partial<Record<NodeRole, RoleStorage>>>;
 
+/** Why a role does not take part. */
+export interface RoleFailure {
+  readonly message: string;
+  /** See `failureCode` of `RoleState`. */
+  readonly code?: string | undefined;
+}
+
 /** The state of one worker thread. */
 export interface ActorState {
   readonly plan: ThreadPlan;
   /** Whether the thread runs. */
   readonly running: boolean;
   /** The roles that do not take part, with the reason: their storage failed or is lost, or they ended too often. */
-  readonly failed: ReadonlyMap<NodeRole, string>;
+  readonly failed: ReadonlyMap<NodeRole, RoleFailure>;
 }
 
 /** A running thread, with the scope that stops it. */
@@ -36,9 +43,9 @@ export interface Child {
   wanted: boolean;
   running: Running | undefined;
   /** Roles that do not take part because their storage failed, with the reason. */
-  failed: Map<NodeRole, string>;
+  failed: Map<NodeRole, RoleFailure>;
   /** Why the node must never take part again. Its disk may not have recorded that, so it gets no new thread. */
-  exclusion: string | undefined;
+  exclusion: RoleFailure | undefined;
   /** When the thread ended unexpectedly, in milliseconds of `performance.now()`. */
   ends: number[];
   /** How often the thread was started. */
@@ -65,7 +72,7 @@ export function newChild(plan: ThreadPlan, storage: NodeStorage): Child {
   };
 }
 
-export function failAllRoles(child: Child, why: string): void {
+export function failAllRoles(child: Child, why: RoleFailure): void {
   child.failed = new Map(child.plan.roles.map((role) => [role, why]));
 }
 

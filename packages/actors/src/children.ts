@@ -10,7 +10,7 @@ import { failAllRoles, restartDelayMs, retryDelayMs, type Child } from "./child.
 import type { Signers } from "./signing.ts";
 import { actorError, showActor, spawnThread, type ActorThread, type Threads } from "./thread.ts";
 import { atOnce, wireParticipant, wireThread, type Participant, type Wired } from "./wiring.ts";
-import { mayPass } from "./passing-failures.ts";
+import { failureCodeOf, mayPass } from "./passing-failures.ts";
 import type { SupervisorSettings } from "./supervisor-settings.ts";
 
 /** A thread that cannot start for lack of file descriptors, or because its disk fails, is tried this often, without a limit. */
@@ -105,9 +105,9 @@ export class Children {
       separate?.started();
       yield* wireThread([plan.endpoint, thread], others, [...this.#participants.values()], paths);
     }).pipe(
-      Effect.tapError(({ storageFailure }) =>
+      Effect.tapError(({ storageFailure: message, cause }) =>
         Effect.sync(() => {
-          if (storageFailure !== undefined) failAllRoles(child, storageFailure);
+          if (message !== undefined) failAllRoles(child, { message, code: failureCodeOf(cause) });
         }),
       ),
     );
@@ -171,12 +171,12 @@ export class Children {
       // `onGivenUp` is not called, because a new process could have forgotten the exclusion too.
       if (child.exclusion !== undefined) {
         failAllRoles(child, child.exclusion);
-        return this.#settings.onNotice(`${what}; it stays down: ${child.exclusion}`, "threadEnded");
+        return this.#settings.onNotice(`${what}; it stays down: ${child.exclusion.message}`, "threadEnded");
       }
       const delayMs = mayPass(failure) ? passingPauseMs : restartDelayMs(child);
       if (delayMs === undefined) {
         const { onNotice, onGivenUp } = this.#settings;
-        failAllRoles(child, what);
+        failAllRoles(child, { message: what, code: failureCodeOf(failure) });
         const why = `${what}; this happened ${child.ends.length} times, so it stays down until you restart it`;
         onNotice(why, "threadEnded");
         return onGivenUp?.(why);

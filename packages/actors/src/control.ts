@@ -149,6 +149,8 @@ export interface WorkerNotice {
   readonly kind: "failed" | "machine" | "refused" | "outdated" | "damaged" | "full" | "removed" | "clock";
   readonly role: NodeRole;
   readonly message: string;
+  /** For a failure: see `failureCode` of `RoleState`. */
+  readonly code?: string | undefined;
   /** For a failure: the cause may disappear, as when the disk is full, so the storage is worth trying again. */
   readonly mayPass?: boolean;
   /** For a failure: the role has lost its promises, so the node must be replaced. */

@@ -9,6 +9,7 @@ import { newActor, type Actor, type ActorContext } from "./actor.ts";
 import type { MachineModule, RoleRecovery, WorkerMessage, WorkerSettings } from "./control.ts";
 import { importDefinitions } from "./definitions.ts";
 import { importMachine, keyValueModule } from "./machine-module.ts";
+import { failureCodeOf } from "./passing-failures.ts";
 import type { OpenSignatures, Signing } from "./signing.ts";
 import { reportRejectionsOf } from "./stray-rejections.ts";
 
@@ -183,7 +184,8 @@ export class NodeActors {
     const remedy = reason === "corrupt" && separate !== undefined ? `; ${separate.remedy}` : "";
     const mayPass = (reason === "full" || reason === "io") && this.#excluded.size === 0;
     const [isLost, isExcluded] = [reason === "corrupt", this.#excluded.has(role)];
-    this.#notify({ kind: "failed", role, message: `${message}${remedy}`, mayPass, isLost, isExcluded });
+    const code = failureCodeOf(failure);
+    this.#notify({ kind: "failed", role, message: `${message}${remedy}`, code, mayPass, isLost, isExcluded });
     this.#markOldCopies();
   }
 }

@@ -28,9 +28,14 @@ export function mayPass(failure: unknown): boolean {
   return lacksFiles(failure) || isDiskError(failure);
 }
 
-/** Whether an error or one of its causes has one of these codes of the system. */
+/** Whether an error or one of its causes has one of these codes. */
 export function hasCode(failure: unknown, ...codes: readonly string[]): boolean {
   return causesOf(failure).some((each) => codes.includes(systemCode(each) ?? ""));
+}
+
+/** See `failureCode` of `RoleState`. */
+export function failureCodeOf(failure: unknown): string | undefined {
+  return ["EACCES", "different"].find((code) => hasCode(failure, code));
 }
 
 const codesByText = Object.entries({

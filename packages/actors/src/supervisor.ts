@@ -123,7 +123,7 @@ export class Supervisor {
     if (failure !== undefined) return yield* failure;
     // If roles share a thread, some may have started although others failed.
     for (const { failed } of stopped) {
-      for (const [each, why] of failed) return yield* actorError(showActor({ node, roles: [each] }), why);
+      for (const [each, why] of failed) return yield* actorError(showActor({ node, roles: [each] }), why.message);
     }
     return stopped.map(({ plan }) => plan);
   });
@@ -205,8 +205,8 @@ export class Supervisor {
 
   #handleNotice(child: Child, notice: WorkerNotice): void {
     if (notice.kind === "failed") {
-      child.failed.set(notice.role, notice.message);
-      if (notice.isExcluded === true) child.exclusion = notice.message;
+      child.failed.set(notice.role, notice);
+      if (notice.isExcluded === true) child.exclusion ??= notice;
       if (notice.isLost === true) this.#settings.onLost?.(notice.message);
       if (notice.mayPass === true) this.#children.retryLater(child);
       // In a cluster within one process, the caller that starts a thread gets the reason for a failure. A separate node

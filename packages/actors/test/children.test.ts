@@ -8,13 +8,13 @@ import { Children } from "../src/children.ts";
 function excluded() {
   const children = new Children({ plan: {} } as never, Scope.makeUnsafe(), undefined, vi.fn());
   const child = newChild({ node: 1, roles: ["acceptor"], endpoint: 1 }, {});
-  return { children, child: { ...child, wanted: true, starts: 1, exclusion: "an old copy" } };
+  return { children, child: { ...child, wanted: true, starts: 1, exclusion: { message: "an old copy" } } };
 }
 
 test("an excluded node gets no new thread", async () => {
   const { children, child } = excluded();
   await Effect.runPromise(children.begin(child));
-  expect(child).toMatchObject({ running: undefined, failed: new Map([["acceptor", "an old copy"]]) });
+  expect(child).toMatchObject({ running: undefined, failed: new Map([["acceptor", { message: "an old copy" }]]) });
 });
 
 test("a retry of the storage leaves the thread of an excluded node as it is", async () => {

@@ -21,6 +21,11 @@ export interface RoleState {
    * set if the role runs but cannot save its state.
    */
   readonly failure: string | undefined;
+  /**
+   * The kind of that failure, if it has a remedy of its own: the role may not open its files (`EACCES`), it differs from the other nodes
+   * (`different`), the code of a machine is missing (`lacks-code`), or that code has failed (`machine`).
+   */
+  readonly failureCode?: string | undefined;
   /** The report of the role, if it runs. */
   readonly report: RoleReport | undefined;
 }

@@ -32,7 +32,7 @@ interface Loss {
  */
 export function lossesOf(folder: string, found: Found): Effect.Effect<readonly string[], StorageError> {
   const losses = found.actors.flatMap(({ plan: { node }, failed }) =>
-    Array.from(failed, ([role, why]): Loss => ({ node, role, why })),
+    Array.from(failed, ([role, { message: why }]): Loss => ({ node, role, why })),
   );
   // Another node must still have the data that this role lacks.
   const lacking = found.recoveries.flatMap(({ node, recovery: { role, lacks } }): readonly Loss[] =>

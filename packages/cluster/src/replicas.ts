@@ -83,7 +83,7 @@ const failWithoutReplicas = Effect.fnUntraced(function* (supervisor: Supervisor)
   for (;;) {
     yield* Effect.sleep("250 millis");
     const replicas = supervisor.actors.filter(({ plan }) => plan.roles.includes("learner"));
-    const reasons = replicas.map(({ running, failed }) => (running ? undefined : failed.get("learner")));
+    const reasons = replicas.map(({ running, failed }) => (running ? undefined : failed.get("learner")?.message));
     if (!reasons.includes(undefined))
       return yield* new ConfigurationError({ message: `machines: no replica can run: ${reasons[0]}` });
   }

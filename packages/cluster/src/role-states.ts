@@ -7,12 +7,14 @@ export function rolesOf(actors: readonly ActorState[], reports: readonly RoleRep
   return actors.flatMap(({ plan, running, failed }) =>
     plan.roles.map((role) => {
       const report = reports.find((each) => each.node === plan.node && each.role === role);
-      const { halted, machineFailure } = report?.status ?? {};
+      const { halted, machineFailure, machineFailureCode } = report?.status ?? {};
+      const failure = failed.get(role) ?? { message: machineFailure, code: machineFailureCode };
       return {
         node: plan.node,
         role,
         running: running && !failed.has(role) && halted !== true,
-        failure: failed.get(role) ?? (machineFailure === undefined ? undefined : String(machineFailure)),
+        failure: failure.message,
+        failureCode: failure.code,
         report,
       };
     }),

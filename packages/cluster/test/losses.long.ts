@@ -205,7 +205,7 @@ describe("a cluster", () => {
     const actors = nodes.map(({ node, roles }) => ({
       plan: { node, roles, endpoint: node },
       running: !lost.includes(node),
-      failed: new Map(lost.includes(node) ? roles.map((role) => [role, "gone"]) : []),
+      failed: new Map(lost.includes(node) ? roles.map((role) => [role, { message: "gone" }]) : []),
     }));
     const losses = lossesOf("data", { plan, nodes, actors, recoveries: [], reports: [], nextNode: count + 1 });
     return Effect.runSync(Effect.catch(losses, () => Effect.succeed(undefined)));

@@ -204,7 +204,11 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       ...(this.#comparisons && { agreedSlot: this.#comparisons.agreedSlot }),
       ...(settledSlot > 0 && { settledSlot }),
       ...(this.damage && { damagedSnapshot: this.damage.message }),
-      ...(failure && { machineFailure: failure.message, halted: halted !== undefined }),
+      ...(failure && {
+        machineFailure: failure.message,
+        machineFailureCode: failure.code,
+        halted: halted !== undefined,
+      }),
     };
   }
 

@@ -163,6 +163,8 @@ export interface StatusFields {
   readonly commands?: number;
   /** The error of the state machine, if it has failed. */
   readonly machineFailure?: string;
+  /** The `code` of that error. */
+  readonly machineFailureCode?: string;
   /** Log entries written since the role started. */
   readonly entries?: number;
   /** Syncs of the log since the role started. */

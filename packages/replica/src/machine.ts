@@ -157,6 +157,7 @@ const remedies = {
 export class MachineError extends Error {
   override readonly name = "MachineError";
   readonly method: keyof typeof remedies;
+  readonly code: "lacks-code" | "different" | "machine";
 
   /** @param culprit the part of the machine that has failed, if its author does not know it by the name of the method */
   constructor(machine: string, method: MachineError["method"], cause: unknown, culprit: string = method) {
@@ -167,6 +168,7 @@ export class MachineError extends Error {
         : `${culprit} of the state machine ${machine} failed`;
     super(`${what}: ${messageOf(cause)}; ${remedies[method]}`, { cause });
     this.method = method;
+    this.code = method === "code" ? "lacks-code" : method === "comparison" ? "different" : "machine";
   }
 }
 

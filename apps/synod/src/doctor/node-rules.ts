@@ -7,11 +7,11 @@ const slowSyncMs = 50;
 /** Fewer syncs are no measure of a disk, because the first ones create files. */
 const minSyncs = 10;
 
-function remedyOfStop(why: string, isPeer: boolean): string {
-  if (why.includes("lacks its code")) return "Start it with the code of that version of the machine.";
-  if (/ of the state machine .* failed: /.test(why))
+function remedyOfStop(code: string | undefined, isPeer: boolean): string {
+  if (code === "lacks-code") return "Start it with the code of that version of the machine.";
+  if (code === "machine")
     return 'Keep its data, and correct the code of the machine. For a command, follow "A command has halted the replicas" in docs/drills.md.';
-  if (/\bEACCES\b/.test(why))
+  if (code === "EACCES")
     return "Give all files of its data folder to the user that runs the node, with chown -R. A command with sudo may have written some.";
   const replace = isPeer ? "start the peer with an empty folder" : "replace the node";
   return `Read its log. If its disk is full, make room. If the disk has failed or its log is damaged, ${replace}.`;
@@ -21,7 +21,8 @@ export function* roleProblems(seen: AnsweringNode): Generator<Problem> {
   const { node, status } = seen;
   const failed = status.roles.filter(({ running, failure }) => !running || failure !== undefined);
   for (const [why, roles] of Map.groupBy(failed, ({ failure }) => failure ?? "it is being started again")) {
-    const differs = /another state than|has applied other commands/.test(why);
+    const code = roles.find(({ failureCode }) => failureCode !== undefined)?.failureCode;
+    const differs = code === "different";
     yield {
       kind: differs ? "different" : "stopped",
       severity: "critical",
@@ -29,7 +30,7 @@ export function* roleProblems(seen: AnsweringNode): Generator<Problem> {
       problem: `node ${node} has a failed ${roles.map(({ role }) => role).join(", ")}: ${why}`,
       remedy: differs
         ? 'Read its log, and follow "Replicas that differ" in docs/machines.md.'
-        : remedyOfStop(why, status.isPeer === true),
+        : remedyOfStop(code, status.isPeer === true),
     };
   }
   const different = nodesIn(seen, "differentNodes");

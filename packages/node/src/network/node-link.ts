@@ -215,7 +215,8 @@ export class NodeLink {
     this.#differentNodes = different;
     for (const [other, slots] of news)
       notice(`node ${other} has applied other commands in ${slots} than node ${node}`, "different");
-    if (mustStop !== undefined) differs(new StorageError("corrupt", folder, mustStop));
+    if (mustStop !== undefined)
+      differs(Object.assign(new StorageError("corrupt", folder, mustStop), { code: "different" }));
     this.#sayToNodes({ applied: blocks });
   }
 

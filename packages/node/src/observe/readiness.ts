@@ -14,7 +14,7 @@ export function whyNotReady(seen: Observation): string | undefined {
   if (actors === undefined) return "it is starting, and reads its log";
   for (const { plan, running, failed } of actors) {
     const [failure] = failed;
-    if (failure !== undefined) return `its ${failure[0]} has stopped: ${failure[1]}`;
+    if (failure !== undefined) return `its ${failure[0]} has stopped: ${failure[1].message}`;
     if (!running) return `its ${plan.roles.join(", ")} do not run: they have ended, and are being started again`;
   }
   if (actors.length === 0) return "it is not a member";

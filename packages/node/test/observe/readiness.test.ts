@@ -14,7 +14,7 @@ test("a node is ready when its roles run, it knows a leader, and it has applied 
 });
 
 const stalled = { counts: [], seconds: 0, recentSeconds: 0, runningSeconds: 6 };
-const failed = new Map([["acceptor", "the disk has failed"]] as const);
+const failed = new Map([["acceptor", { message: "the disk has failed" }]] as const);
 
 test.each([
   ["it is starting", { ...observed(), actors: undefined }],
