@@ -2,6 +2,7 @@
  * Tests the store with revisions in replicas: with earlier releases, old and new watches, and leases that the clock of
  * a host ends.
  */
+import { readAccounts } from "../src/format/administration.ts";
 import { addressOf, limits } from "@synod/protocol";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
@@ -384,6 +385,16 @@ test("an upgrade wakes the long poll of the key that held the accounts", () => {
   const node = new Node();
   node.write(encodeBegin, put("", '{"isEnabled":true}'));
   expect(wake(node, [""], [encodeUpgrade]).told).toEqual([""]);
+});
+
+test.each([
+  ['{"isEnabled":true}', 1],
+  ["a value of a user", 0],
+])("an upgrade of version 2 with %s under the empty key leaves version %i of the accounts", (value, version) => {
+  const node = new Node(new KeyValueMachine(2));
+  node.write(put("", value), encodeUpgrade);
+  const accounts = node.ask((query) => encodeAccounts(query, undefined), readAccounts);
+  expect([accounts.version, Buffer.from(accounts.bytes).toString()]).toEqual([version, version === 1 ? value : ""]);
 });
 
 test("a write of the accounts wakes their long poll", () => {

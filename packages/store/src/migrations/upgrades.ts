@@ -30,7 +30,14 @@ export function withRevisions(store: Store | PlainStore, slot: number | undefine
 /** Makes a store current. @throws RefusalError */
 export function upgraded(store: Store | PlainStore, slot: number | undefined): Store {
   const earlier = withAccounts(store, slot);
-  return earlier.contents.version >= 3 ? earlier : storeOf({ ...earlier.contents, version: 3 });
+  if (earlier.contents.version >= 3) return earlier;
+  const contents: Contents = { ...earlier.contents, version: 3 };
+  // A server whose `store` was no client has still kept its accounts under the key. Without them, logins would be off.
+  if (contents.accounts.version === 0 && looksLikeAccounts(valueOfKey(contents))) {
+    contents.revisions.enter(slot);
+    moveAccounts(contents);
+  }
+  return storeOf(contents);
 }
 
 /** Makes version 2 of a store. @throws RefusalError */
@@ -52,8 +59,17 @@ function moveAccounts(contents: Contents): void {
   if (found === absent) return;
   const bytes = revisions.state.entries.value(found);
   contents.accounts = { version: 1, bytes };
-  if (byteString(bytes.subarray(0, accountsStart.length)) !== accountsStart) return;
+  if (!looksLikeAccounts(bytes)) return;
   const notice = utf8(movedNotice);
   revisions.put(found, accountsKey, 0, 0, notice, 0, notice.length);
   revisions.commit();
+}
+
+function valueOfKey({ revisions: { state } }: Contents): Uint8Array {
+  const found = state.find(accountsKey, 0, 0);
+  return found === absent ? new Uint8Array(0) : state.entries.value(found);
+}
+
+function looksLikeAccounts(value: Uint8Array): boolean {
+  return byteString(value.subarray(0, accountsStart.length)) === accountsStart;
 }
