@@ -37,6 +37,18 @@ function staysAt(folder: string): Plugin {
   };
 }
 
+/** All files that were replaced by bundles. */
+const made = new Set<string>();
+
+/** A bundle inside another one would bring a second copy of each class, for which `instanceof` is false. */
+const bundlesOnce: Plugin = {
+  name: "once",
+  load(id) {
+    if (made.has(id)) throw new Error(`${id} is bundled as a script, and also imported by another one: rename it`);
+    return null;
+  },
+};
+
 /** The licences of the packages that contain these modules. */
 function licencesOf(modules: readonly string[]): string {
   const folders = modules.flatMap((path) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(slashed(path)) ?? []);
@@ -66,7 +78,7 @@ export async function bundle(
     preserveEntrySignatures: "strict",
     // A module that the command loads on demand may be one that an exported module needs at once.
     checks: { ineffectiveDynamicImport: false },
-    plugins: [staysAt(folder)],
+    plugins: [bundlesOnce, staysAt(folder)],
   });
   const { output } = await graph.generate(outputOptions);
   await graph.close();
@@ -75,6 +87,7 @@ export async function bundle(
   for (const { fileName, code } of licences.code === "" ? chunks : [...chunks, licences]) {
     mkdirSync(dirname(join(folder, fileName)), { recursive: true });
     writeFileSync(join(folder, fileName), code);
+    made.add(join(folder, fileName));
   }
   return chunks.map(({ fileName }) => join(folder, fileName));
 }

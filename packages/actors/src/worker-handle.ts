@@ -8,7 +8,7 @@ import { Bell } from "@synod/transports/internal/bell";
 import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "./control.ts";
 import { ThreadEnded } from "./errors.ts";
 import { pause } from "./real-time.ts";
-import { startWorker, workerScript, type SeparateThread } from "./start-worker.ts";
+import { startWorker, workerScript, type SeparateThread } from "./worker-script.ts";
 import { keepCausesInCalls } from "./thrown-errors.ts";
 
 /** How long a thread may take to close the storage of a node before it is killed. */

@@ -6,12 +6,12 @@ import { MemberFacts } from "./member-facts.ts";
 import { notifyParent, obeyParent } from "./parent.ts";
 import { routes } from "./placement.ts";
 import { loadProtocol } from "./protocols/index.ts";
-import { RoleThread } from "./role-thread.ts";
+import { RunningRoles } from "./running-roles.ts";
 
 const settings: ThreadSettings = workerData;
 const ports = new MessagePortTransport({ bell: settings.bell });
 const facts = new MemberFacts(settings.quota);
-const thread = new RoleThread({
+const thread = new RunningRoles({
   protocol: await loadProtocol(settings.protocol),
   paths: { transport: ports, checksum: false, route: routes[settings.placement] },
   // The threads that sign need the event loop.

@@ -205,10 +205,10 @@ test("after a restore, tokens are above those that were lost, and what a waiter 
   expect((await answerTo(node.store.lock("jobs"))).token).toBeGreaterThan(lost.token);
 });
 
-test("a program of an earlier release never holds a lock together with one of this release", async () => {
+test.each(["old", 4711, null])("a program of an earlier release, as holder %j, never shares a lock", async (holder) => {
   using node = open();
   const { store } = node;
-  const recordOf = (beat: number): string => JSON.stringify({ token: 70, id: "k3", holder: "old", ttlMs, beat });
+  const recordOf = (beat: number): string => JSON.stringify({ token: 70, id: "k3", holder, ttlMs, beat });
   const lease = await answerTo(store.grantLease({ ttlSeconds: 2 }));
   const place = JSON.stringify({ token: 2, id: "1", ttlMs: null });
   await answerTo(store.put("\0semaphore/uploads\0 1", place, { lease }));

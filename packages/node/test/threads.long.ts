@@ -32,9 +32,9 @@ async function cause(node: number, thread: "consensus" | "state", fault: string,
   channel.close();
 }
 
-async function startNodes() {
+async function startNodes(protocol = "multi") {
   allowFaults();
-  const world = await newThreeNodes();
+  const world = await newThreeNodes({ protocol });
   onTestFinished(() => world[Symbol.asyncDispose]());
   const ports = await freePorts(3);
   world.configs.forEach((config, at) => Object.assign(config, { etcd: { host: "127.0.0.1", port: ports[at] } }));
@@ -100,4 +100,9 @@ test("the server starts when files can be opened again, and a watch stays open w
   expect(await next()).toContain('"value":"Mg=="');
   await served(3);
   await watch.cancel();
+});
+
+test("a node of derecho, whose learner also votes, answers from its replica, too", async () => {
+  const { call } = await startNodes("derecho");
+  await expect.poll(() => call(3, "kv/range", { key: "YQ==" })).toMatchObject({ kvs: [{ value: "MQ==" }] });
 });

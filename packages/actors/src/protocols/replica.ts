@@ -66,7 +66,7 @@ export function replicationOf<Message, Entry>(
       machineFailed,
       ...(members && { members }),
       ...(sameSlots && applied && { applied }),
-      ...(sameSlots && pushes && { pushes }),
+      ...(pushes && { pushes }),
       snapshotBytes,
       // While one node writes a snapshot, its log is slower. The others still form a quorum.
       ...(hasNetwork === true && { intervalFactor: 1 + 0.15 * ((node % 3) - 1) }),

@@ -3,7 +3,14 @@
  * that a client asks for delays a heartbeat or a vote. It relays the messages of the state thread.
  */
 import type { NoticeEvent, RoleRecovery, WorkerSettings } from "@synod/actors/internal";
-import { callsToParent, loadProtocol, NodeStarts, notifyParent, obeyParent, RoleThread } from "@synod/actors/internal";
+import {
+  callsToParent,
+  loadProtocol,
+  NodeStarts,
+  notifyParent,
+  obeyParent,
+  RunningRoles,
+} from "@synod/actors/internal";
 import { addressOf, roleOf, type Address, type NodeRole, type RoleStatus } from "@synod/protocol";
 import { homeOf, nodeRoles } from "@synod/protocol/internal";
 import { StorageError } from "@synod/storage";
@@ -78,7 +85,7 @@ const link: NodeLink = new NodeLink({
   differs: (failure) => exclude(failure, nodeRoles),
 });
 
-const thread: RoleThread = new RoleThread({
+const thread: RunningRoles = new RunningRoles({
   protocol,
   starts,
   // Where commands need no order, all roles ask the machine which of them interfere.

@@ -1,5 +1,5 @@
 /** What a node offers to the code in its state thread. */
-import type { RoleThread } from "@synod/actors/internal";
+import type { RunningRoles } from "@synod/actors/internal";
 import { Connection, overNetwork } from "@synod/client/internal";
 import { clientOfNode, clientsOfNode, type Access, type NodeRole, type RoleStatus } from "@synod/protocol/internal";
 import { networkEndpointOf } from "@synod/transports/internal/network";
@@ -12,7 +12,7 @@ export class LocalNode {
   readonly node: number;
   readonly replica: Pick<LocalReplica, "query" | "follow">;
   readonly #settings: StateSettings;
-  readonly #thread: RoleThread;
+  readonly #thread: RunningRoles;
   readonly #consensus: Remote<ConsensusCalls>;
   /** The numbers of clients that are free. */
   readonly #clients: number[];
@@ -20,7 +20,7 @@ export class LocalNode {
   #reachable: readonly number[];
   #clientUrls: LinkView["clientUrls"] = {};
 
-  constructor(settings: StateSettings, thread: RoleThread, consensus: Remote<ConsensusCalls>, replica: LocalReplica) {
+  constructor(settings: StateSettings, thread: RunningRoles, consensus: Remote<ConsensusCalls>, replica: LocalReplica) {
     this.node = settings.node;
     this.replica = replica;
     this.#settings = settings;

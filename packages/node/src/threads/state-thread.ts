@@ -1,5 +1,5 @@
 /** The script of a node's state thread: the learner with its replica, and the server for clients of etcd. */
-import { callsToParent, loadProtocol, MemberFacts, NodeStarts, obeyParent, RoleThread } from "@synod/actors/internal";
+import { callsToParent, loadProtocol, MemberFacts, NodeStarts, obeyParent, RunningRoles } from "@synod/actors/internal";
 import { AppliedValues } from "@synod/driver/internal";
 import { LogTail, type RevokedKey } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
@@ -34,7 +34,7 @@ const revoked = new Map<string, RevokedKey>();
 let migrated: Promise<void> | undefined;
 let server: Closable | undefined;
 
-const thread = new RoleThread({
+const thread = new RunningRoles({
   protocol,
   paths: { transport: ports, checksum: false, route: () => consensusEndpoint },
   starts,

@@ -11,8 +11,9 @@ import { newStamp } from "../memory/versions.ts";
 import type { Revisions } from "../revisions/revisions.ts";
 
 const start = '{"token":';
+/** A program in JavaScript may have passed any value as the holder. */
 const heldRecord =
-  /^\{"token":(\d{1,15}),"id":"\w+"(?:,"holder":"(.*)")?,"ttlMs":(?:null|(\d{1,8})(?:\.\d+)?,"beat":\d+)\}$/s;
+  /^\{"token":(\d{1,15}),"id":"\w+"(?:,"holder":"?(.*?)"?)?,"ttlMs":(?:null|(\d{1,8})(?:\.\d+)?,"beat":\d+)\}$/s;
 
 function readRecord(value: Uint8Array): RegExpExecArray | null {
   return byteString(value.subarray(0, start.length)) === start ? heldRecord.exec(byteString(value)) : null;

@@ -11,7 +11,7 @@ import { freshSnapshot } from "./fresh-snapshot.ts";
 import { NodeActors, type ThreadParts } from "./node-actors.ts";
 import { Pulse, type Waiting } from "./pulse.ts";
 
-export interface RoleThreadOptions extends Omit<ThreadParts, "host" | "pulse" | "codec"> {
+export interface RunningRolesOptions extends Omit<ThreadParts, "host" | "pulse" | "codec"> {
   /** How frames leave the thread, and how they arrive. */
   readonly paths: Omit<HostOptions<AnyMessage>, "codec" | "group" | "later">;
   /** Present if the thread may wait outside its event loop. */
@@ -19,18 +19,18 @@ export interface RoleThreadOptions extends Omit<ThreadParts, "host" | "pulse" | 
   readonly notify: (node: number, message: WorkerMessage) => void;
 }
 
-export class RoleThread {
+export class RunningRoles {
   readonly host: Host<AnyMessage>;
   /** Time passes for the roles once this has started. */
   readonly pulse: Pulse;
   readonly #parts: ThreadParts;
-  readonly #notify: RoleThreadOptions["notify"];
+  readonly #notify: RunningRolesOptions["notify"];
   /** There is only one, unless all nodes of the cluster share the thread. */
   readonly #nodes = new Map<number, NodeActors>();
   #utilization = performance.eventLoopUtilization();
   #restedMs = 0;
 
-  constructor({ paths, waiting, notify, ...parts }: RoleThreadOptions) {
+  constructor({ paths, waiting, notify, ...parts }: RunningRolesOptions) {
     const codec = newCodec<AnyMessage>(parts.protocol.layout);
     const pulse: Pulse = new Pulse({
       tick: (ticks) => host.tick(ticks),
