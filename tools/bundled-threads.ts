@@ -57,6 +57,8 @@ let isInUse = false;
 
 /** A module that starts threads looks in the folder with the bundles. Any other one finds the files beside its source. */
 function withUrl(code: string, url: string): string {
+  // This one must know the bundle, because stack traces name that.
+  if (url.endsWith("/stray-rejections.ts")) return code;
   return code.replaceAll("import.meta.url", JSON.stringify(builtUrls.get(url) ?? url));
 }
 

@@ -147,7 +147,7 @@ test(
     for (const wrong of [...cut, pem.slice(0, -30), certificate.raw, certificate.toString()]) {
       writeFileSync(members.path("wrong"), wrong);
       expect(checkCertificateFiles({ crl: members.path("wrong") }).faults).toEqual([
-        ["crl", expect.stringContaining("expected a list of revoked certificates")],
+        ["crl", expect.stringContaining("expected a list of revoked certificates"), expect.any(Error)],
       ]);
     }
   },

@@ -1,9 +1,6 @@
 import * as Effect from "effect/Effect";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { queryObjects } from "node:v8";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ActorError, loadProtocol, Supervisor, UnknownActor, type SupervisorSettings } from "../src/index.ts";
 
 const settings: SupervisorSettings = {
@@ -73,51 +70,6 @@ test("an actor whose machine cannot be imported does not start, and leaves nothi
   const failure = await Effect.runPromise(Effect.flip(Effect.scoped(Supervisor.start({ ...settings, machine }))));
   expect(failure).toBeInstanceOf(ActorError);
   expect(failure.message).toMatch(/^node 1 \w+: .*nowhere\/machine\.ts/);
-});
-
-test("a separate node whose storage fails at the start reports this once, and tries again", async () => {
-  const path = mkdtempSync(join(tmpdir(), "synod-supervisor-"));
-  onTestFinished(() => rmSync(path, { recursive: true, force: true }));
-  const acceptor = join(path, "node-1", "acceptor");
-  mkdirSync(acceptor, { recursive: true });
-  // No folder, and so a log that cannot be read.
-  writeFileSync(join(acceptor, "log"), "");
-  const notices: string[] = [];
-  const program = Effect.gen(function* () {
-    const supervisor = yield* Supervisor.start({
-      ...settings,
-      placement: "node",
-      folder: { path, cluster: "c" },
-      network: {
-        cluster: "c",
-        machine: "key-value",
-        folder: path,
-        disk: "disk 1",
-        rejoins: false,
-        access: settings.plan.access,
-        listen: { host: "127.0.0.1", port: 0 },
-        advertise: "127.0.0.1:1",
-        nodes: {},
-        tls: undefined,
-        tokens: [],
-      },
-      onNotice: (notice, event) => notices.push(`${event}: ${notice}`),
-    });
-    // Each attempt has its own record of failures.
-    const attempts = new Set<object>();
-    yield* Effect.promise(() =>
-      vi.waitUntil(
-        () => {
-          for (const { failed } of supervisor.actors) if (failed.has("acceptor")) attempts.add(failed);
-          return attempts.size > 1;
-        },
-        { timeout: 150_000, interval: 10 },
-      ),
-    );
-  });
-  await Effect.runPromise(Effect.scoped(program));
-  const told = /^storageFailed: node 1 acceptor stopped: .*ENOTDIR.*; it is tried again until its disk works$/;
-  expect(notices.filter((notice) => notice.includes("acceptor"))).toEqual([expect.stringMatching(told)]);
 });
 
 test.each(["node", "cluster"] as const)(

@@ -2,7 +2,7 @@ import { connect, NotPermitted, type ConnectOptions } from "@synod/client";
 import { internalsOf } from "@synod/client/internal";
 import { loadClientConfigPromise, loadNodeConfigPromise, Node } from "@synod/node";
 import { addClient, initCluster } from "@synod/node/init";
-import { encodeAccounts, encodeWriteAccounts } from "@synod/store/internal";
+import { encodeAccounts, encodeWriteAccounts, readAccounts } from "@synod/store/internal";
 import { freePorts, parsePlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { randomUUID } from "node:crypto";

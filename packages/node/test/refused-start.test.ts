@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { existsSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
@@ -21,6 +21,24 @@ test("a start and the version of the machine are recorded only once the node has
   }
   await nodes.start(1);
   expect(recorded()).toEqual([true, true]);
+});
+
+test("a node whose storage fails at the start reports this once, and tries again", async () => {
+  await using nodes = await newThreeNodes();
+  await makeFolders(nodes);
+  const log = join(nodes.configs[0].data, "node-1", "acceptor", "log");
+  rmSync(log, { recursive: true });
+  writeFileSync(log, "");
+  const { threads } = (await nodes.start(1)).parts;
+  // Each attempt has its own record of failures.
+  const attempts = new Set<object>();
+  const countAttempts = (): number => {
+    for (const { failed } of threads.actors) if (failed.has("acceptor")) attempts.add(failed);
+    return attempts.size;
+  };
+  await expect.poll(countAttempts, { interval: 10 }).toBeGreaterThan(1);
+  const told = /^1: node 1 acceptor stopped: .*ENOTDIR.*; it is tried again until its disk works$/;
+  expect(nodes.notices.filter((notice) => notice.includes("acceptor"))).toEqual([expect.stringMatching(told)]);
 });
 
 test("a misspelled option gives a warning, and another property does not", async () => {

@@ -2,7 +2,7 @@
  * A connection after the greeting. It carries frames in both directions, and limits how many bytes may wait for the
  * other end.
  */
-import { limits, roleOf } from "@synod/protocol";
+import { limits } from "@synod/protocol";
 import type { X509Certificate } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import type { Endpoint } from "../transport.ts";
