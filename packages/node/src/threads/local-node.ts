@@ -1,6 +1,6 @@
 /** What a node offers to the code in its state thread. */
 import type { RunningRoles } from "@synod/actors/internal";
-import { Connection, overNetwork } from "@synod/client/internal";
+import { Connection, overNetwork, sharingResults } from "@synod/client/internal";
 import { clientOfNode, clientsOfNode, type Access, type NodeRole, type RoleStatus } from "@synod/protocol/internal";
 import { networkEndpointOf } from "@synod/transports/internal/network";
 import Comlink, { type Remote } from "comlink";
@@ -87,10 +87,11 @@ export class LocalNode {
     return port1;
   }
 
-  /** The status of a role is empty if it does not run. */
-  async statuses(): Promise<Readonly<Partial<Record<NodeRole, RoleStatus>>>> {
-    return { ...(await this.#consensus.statuses()), learner: this.#thread.statusOf("learner") };
-  }
+  /** The status of a role is empty if it does not run. Callers share the question, because it wakes the consensus thread. */
+  readonly statuses = sharingResults(async (): Promise<Readonly<Partial<Record<NodeRole, RoleStatus>>>> => ({
+    ...(await this.#consensus.statuses()),
+    learner: this.#thread.statusOf("learner"),
+  }));
 
   /** The URL at which a node serves clients of etcd, also while it is down. */
   clientUrlOf(node: number): string | undefined {
