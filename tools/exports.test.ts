@@ -1,4 +1,4 @@
-/** Compares what the packages export with what the docs show. Their entries `internal` are for each other only. */
+/** Compares what the packages export with what the docs show. It skips the entries `internal`, because only Synod's own packages import them. */
 import { readFileSync } from "node:fs";
 import { join, posix } from "node:path";
 import ts from "typescript";

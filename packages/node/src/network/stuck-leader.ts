@@ -27,11 +27,8 @@ export class StuckLeader {
     const before = this.#delivered;
     this.#delivered = Number(learner?.["delivered"] ?? before);
     const hasHalted = learner?.["halted"] === true;
-    if (
-      learner !== undefined &&
-      !hasHalted &&
-      (this.#delivered > before || before >= Number(proposer["commitPoint"] ?? 0))
-    ) {
+    const keepsUp = this.#delivered > before || before >= Number(proposer["commitPoint"] ?? 0);
+    if (learner !== undefined && !hasHalted && keepsUp) {
       [this.#pauseSeconds, this.#waitedSeconds] = [1, 0];
       return undefined;
     }
