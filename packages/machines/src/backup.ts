@@ -5,7 +5,7 @@ import { ByteWriter, crc32c } from "@synod/wire";
 import { backupRecord } from "./backup-record.ts";
 import { builtInMachines } from "./built-in.ts";
 import { splitSnapshot, StoreWithMachines } from "./defined/store-with-machines.ts";
-import { writeValue } from "./defined/value-bytes.ts";
+import { writeValue } from "./data/value-bytes.ts";
 import { peerNames } from "./peer-names.ts";
 import { revisionTimes } from "./revision-times.ts";
 import { revokedKeys } from "./revoked-keys.ts";

@@ -14,7 +14,7 @@ export { inProgramOnly, setDefinitionLoader, variantOf, type DefinitionLoader } 
 export type { MachineState } from "./defined/running-machine.ts";
 export { StoreWithMachines, type MachinesHost } from "./defined/store-with-machines.ts";
 export type { Timer } from "./defined/timers.ts";
-export { readValue as readPlainData, writeValue as writePlainData } from "./defined/value-bytes.ts";
+export { readValue as readPlainData, writeValue as writePlainData } from "./data/value-bytes.ts";
 export { Versions } from "./defined/versions.ts";
 export { peerNames, type AnnouncedMember, type OfCluster } from "./peer-names.ts";
 export { markAsOf, markOf, revisionTimes, type TimeMark } from "./revision-times.ts";

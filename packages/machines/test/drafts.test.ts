@@ -5,7 +5,7 @@ import { inspect } from "node:util";
 import { expect, test, vi } from "vitest";
 import { Change } from "../src/defined/change.ts";
 import { Timers } from "../src/defined/timers.ts";
-import { readValue, ValueWriter, writeValue } from "../src/defined/value-bytes.ts";
+import { readValue, ValueWriter, writeValue } from "../src/data/value-bytes.ts";
 import { encodeState } from "../src/state.ts";
 
 const runs = { numRuns: 400, seed: 41 };

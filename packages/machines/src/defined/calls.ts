@@ -17,7 +17,7 @@ import { hasCall, hasCallOfKind, utf8Bytes } from "@synod/replica/internal";
 import { byteString, u32, type ByteReader, type ByteWriter } from "@synod/wire/internal";
 import type { ErrorClasses } from "./definition.ts";
 import { errorFrom } from "./errors.ts";
-import { readValue, writeValue } from "./value-bytes.ts";
+import { readValue, writeValue } from "../data/value-bytes.ts";
 
 export const callKind = { command: 30, time: 31, activate: 32, query: 33, version: 34, timeIfDue: 44 } as const;
 export const outcomeKind = { answer: 0, error: 1 } as const;

@@ -8,7 +8,7 @@ import { mapDraft, setDraft } from "./drafts/collections.ts";
 import type { Draft, Drafts } from "./drafts/draft.ts";
 import { objectDraft } from "./drafts/object.ts";
 import { bytesDraft, dateDraft } from "./drafts/whole-values.ts";
-import { fill, isObject, itemsOf, kindOf, newContainer, requirePlain, type Kind } from "./plain-data.ts";
+import { fill, isObject, itemsOf, kindOf, newContainer, requirePlain, type Kind } from "../data/plain-data.ts";
 
 // Each function is called only with objects of its kind.
 const newDraft: Readonly<Record<Kind, (original: never, drafts: Drafts) => Draft>> = {

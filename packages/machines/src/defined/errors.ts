@@ -3,8 +3,8 @@ import { messageOf } from "@synod/replica/internal";
 import { ByteWriter } from "@synod/wire";
 import { InvalidInput } from "../standard-schema.ts";
 import type { ErrorClasses } from "./definition.ts";
-import { setProperty } from "./plain-data.ts";
-import { writeValue } from "./value-bytes.ts";
+import { setProperty } from "../data/plain-data.ts";
+import { writeValue } from "../data/value-bytes.ts";
 
 const alwaysKnown: ErrorClasses = { InvalidInput, RangeError, TypeError, SyntaxError, ReferenceError, URIError };
 

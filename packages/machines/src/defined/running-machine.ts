@@ -9,7 +9,7 @@ import type { CommandContext, MachineDefinition } from "./definition.ts";
 import { describeError } from "./errors.ts";
 import type { LogTime } from "./log-time.ts";
 import { Timers, type Timer } from "./timers.ts";
-import { readValue, ValueWriter, writeValue } from "./value-bytes.ts";
+import { readValue, ValueWriter, writeValue } from "../data/value-bytes.ts";
 
 /** The limit for the waiting timers of one machine. */
 export const maxTimers = 2_000_000;

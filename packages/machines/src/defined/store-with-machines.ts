@@ -21,7 +21,7 @@ import { DueTimes } from "./due-times.ts";
 import { LogTime, type TimeSource } from "./log-time.ts";
 import { NextVersions } from "./next-versions.ts";
 import { firstState, MachineState, RunningMachine, type TimerHost } from "./running-machine.ts";
-import { readValue, writeValue } from "./value-bytes.ts";
+import { readValue, writeValue } from "../data/value-bytes.ts";
 import { fingerprintOf, Versions } from "./versions.ts";
 
 /** No snapshot of the store begins like this. */

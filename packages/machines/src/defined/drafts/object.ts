@@ -1,5 +1,5 @@
 /** The draft of a plain object. */
-import { setProperty } from "../plain-data.ts";
+import { setProperty } from "../../data/plain-data.ts";
 import { plainProperty, sharedTraps, type Draft, type Drafts } from "./draft.ts";
 import { Entries, type Original } from "./entries.ts";
 import { newTarget } from "./shown.ts";

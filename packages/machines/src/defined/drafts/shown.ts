@@ -2,7 +2,7 @@
  * Makes `console.log` show a draft with its changes. Node looks at the target of a proxy without its traps, and at the internal entries of
  * a map or set. So the targets and prototypes of views give it a copy.
  */
-import { fill, itemsOf, kindOf, newContainer, type ContainerKind } from "../plain-data.ts";
+import { fill, itemsOf, kindOf, newContainer, type ContainerKind } from "../../data/plain-data.ts";
 
 /** The last copy of each view. With a new copy each time, Node would not notice a cycle. */
 const copies = new WeakMap<object, { readonly items: readonly unknown[]; readonly copy: object }>();
