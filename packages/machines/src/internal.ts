@@ -23,5 +23,6 @@ export { jobLimits, QueueFull, requireText, requireWhole } from "./jobs/limits.t
 export { queues, requireJobSettings } from "./jobs/queues.ts";
 export type { DeadLetterPage, JobSettings, TakenJob, WorkerReport } from "./jobs/queues.ts";
 export { schedules, type ScheduleStatus } from "./jobs/schedules.ts";
+export { encodeClaim, encodePart, journalKind, Journals, type BatchPart } from "./journal/journals.ts";
 export { outputOf } from "./standard-schema.ts";
 export { withoutMachines } from "./backup.ts";

@@ -5,6 +5,7 @@
 import type { DueCommand, DueHost } from "./due-commands.ts";
 import { DecodeError, knownByName, type ByteReader, type ByteWriter } from "@synod/wire/internal";
 import { messageOf } from "./error-message.ts";
+import type { RanRequest } from "./ran-requests.ts";
 
 export interface StateMachine {
   /**
@@ -69,6 +70,12 @@ export interface StateMachine {
    * the replica need not ask `touches` about each command.
    */
   mayHaveWritten?(part: string, slot: number): boolean;
+  /**
+   * Called after commands that were due. Returns the requests that ran in an executor, and whose writes these commands have applied.
+   *
+   * @internal
+   */
+  takeReplies?(): readonly RanRequest[];
   /** A checksum of the machine's code. If replicas differ, it tells whether their code is the likely cause. */
   readonly fingerprint?: number;
   /** Set if the machine cannot run the state that it has restored. The replica halts. */

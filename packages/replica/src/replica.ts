@@ -8,6 +8,7 @@ import type { DueHost } from "./due-commands.ts";
 import { encodeDue, EntryHeader, entryEnd, queryStartBytes, type Check } from "./entries.ts";
 import { isExhaustion, MachineError, ReplyError, type StateMachine } from "./machine.ts";
 import { partsOf } from "./parts.ts";
+import type { RanRequest } from "./ran-requests.ts";
 import { ReadSlice } from "./read-slice.ts";
 import { Reads, type Postpone, type Respond } from "./reads.ts";
 import { RecentValues } from "./recent-values.ts";
@@ -90,6 +91,11 @@ export class Replica {
   /** Open sessions, and the bytes of the replies that they remember. */
   get sessions(): { readonly size: number; readonly sizeBytes: number } {
     return this.#sessions;
+  }
+
+  /** @internal */
+  findSession(id: number): Session | undefined {
+    return this.#sessions.find(id);
   }
 
   /**
@@ -250,7 +256,7 @@ export class Replica {
     if (kind === "read" && !answers) return;
     let reply: Uint8Array | undefined;
     try {
-      if (this.#halted === undefined) reply = this.#outcome(value);
+      if (this.#halted === undefined) reply = this.#outcome(value, respond);
     } catch (failure) {
       this.#refusals.reasons.discard();
       if (!halts(failure)) throw failure;
@@ -264,7 +270,7 @@ export class Replica {
     if (reply !== undefined && answers && reply.length <= maxSentBytes) respond(client, reply);
   }
 
-  #outcome(value: Value): Uint8Array | undefined {
+  #outcome(value: Value, respond: Respond): Uint8Array | undefined {
     const { kind, client, nonce, session, commandsStart, commandsEnd } = this.#header;
     switch (kind) {
       case "open": {
@@ -286,7 +292,7 @@ export class Replica {
         this.#sessions.close(session);
         return replies.encodeClosed(session);
       case "due":
-        return this.#runDue();
+        return this.#runDue(respond);
       case "check":
         return undefined;
     }
@@ -307,12 +313,21 @@ export class Replica {
   }
 
   /** Runs due commands, except while the machine has its original format: then some replicas may not know them. */
-  #runDue(): undefined {
+  #runDue(respond: Respond): undefined {
     const { count } = this.#header;
     if (this.#machine.format === undefined) return void this.#passOver(count);
     this.#replies.clear();
     this.#run();
     this.#refusals.reasons.tell(this.#replies.copy());
+    for (const request of this.#machine.takeReplies?.() ?? []) this.#ran(request, respond);
+  }
+
+  /** The session may have ended while the request ran. */
+  #ran({ client, replyTo, session: id, sequence, acknowledged, reply }: RanRequest, respond: Respond): void {
+    const session = this.#sessions.use(id, acknowledged);
+    if (session?.next === sequence) this.#sessions.remember(session, reply);
+    this.#sessions.evict(this.#mostSessions);
+    if (replyTo === this.#node) respond(client, reply);
   }
 
   /** Runs a request if it is the next one of its session. */

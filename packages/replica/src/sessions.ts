@@ -71,6 +71,11 @@ export class Sessions {
     return session;
   }
 
+  /** Returns a session without counting that as a use. */
+  find(id: number): Session | undefined {
+    return this.#sessions.get(id);
+  }
+
   /**
    * Returns a session and marks it as the last used one; undefined when it was never open or is forgotten. Its client
    * needs no replies below the number `acknowledged` any more, so they are forgotten. Requests that the client

@@ -1,0 +1,34 @@
+/** Bytes to which more are appended. What is there never moves or changes, so a snapshot may refer to it. */
+import { partBytes } from "@synod/replica/internal";
+
+const minBlockBytes = 256;
+
+export class Blocks {
+  readonly #full: Uint8Array[] = [];
+  #last = new Uint8Array(0);
+  #usedBytes = 0;
+  sizeBytes = 0;
+
+  /** The present bytes, in parts of at most `partBytes`. */
+  get parts(): readonly Uint8Array[] {
+    return [...this.#full, this.#last.subarray(0, this.#usedBytes)];
+  }
+
+  append(bytes: Uint8Array): this {
+    for (let at = 0; at < bytes.length; ) {
+      if (this.#usedBytes === this.#last.length) this.#addBlock(bytes.length - at);
+      const count = Math.min(bytes.length - at, this.#last.length - this.#usedBytes);
+      this.#last.set(bytes.subarray(at, at + count), this.#usedBytes);
+      this.#usedBytes += count;
+      this.sizeBytes += count;
+      at += count;
+    }
+    return this;
+  }
+
+  #addBlock(wantedBytes: number): void {
+    if (this.#usedBytes > 0) this.#full.push(this.#last);
+    this.#last = new Uint8Array(Math.min(partBytes, Math.max(minBlockBytes, wantedBytes, this.sizeBytes)));
+    this.#usedBytes = 0;
+  }
+}

@@ -1,0 +1,60 @@
+/** One machine on a replica: a base, and the writes since. Only an executor turns these bytes into objects. */
+import { ByteWriter } from "@synod/wire";
+import { Blocks } from "./blocks.ts";
+import { beginItem, readSummary, writeSummary, type Item, type ItemKind, type Summary } from "./items.ts";
+
+interface Data {
+  readonly base: Blocks;
+  readonly writes: Blocks;
+}
+
+export class Journal {
+  readonly #name: string;
+  summary: Summary = { version: 0, sizeBytes: 0, timers: 0 };
+  #data: Data;
+  /** The base that the executor is writing, and the writes that it does not contain. */
+  #next: Data | undefined;
+
+  constructor(name: string, base: Uint8Array) {
+    this.#name = name;
+    this.#data = { base: new Blocks().append(base), writes: new Blocks() };
+  }
+
+  /** @throws DecodeError */
+  apply({ kind, body }: Item): void {
+    switch (kind) {
+      case "writes":
+        return void (this.#next ?? this.#data).writes.append(body);
+      case "summary":
+        return void (this.summary = readSummary(body));
+      case "rebase":
+        this.abandonRebase();
+        return void (this.#next = { base: new Blocks(), writes: new Blocks() });
+      case "piece":
+        return void this.#next?.base.append(body);
+      case "rebased":
+        [this.#data, this.#next] = [this.#next ?? this.#data, undefined];
+        return;
+      default:
+        return;
+    }
+  }
+
+  abandonRebase(): void {
+    for (const part of this.#next?.writes.parts ?? []) this.#data.writes.append(part);
+    this.#next = undefined;
+  }
+
+  /** The items that give this journal. Later changes do not affect them. */
+  get items(): readonly Uint8Array[] {
+    const item = (kind: ItemKind, body = new Blocks()): readonly Uint8Array[] => {
+      const start = new ByteWriter(128);
+      beginItem(start, kind, this.#name, body.sizeBytes);
+      return [start.view(), ...body.parts];
+    };
+    const [{ base, writes }, next, summary] = [this.#data, this.#next, new ByteWriter(128)];
+    writeSummary(summary, this.#name, this.summary);
+    const ofNext = next === undefined ? [] : [item("rebase"), item("piece", next.base), item("writes", next.writes)];
+    return [item("base", base), item("writes", writes), ...ofNext, [summary.view()]].flat();
+  }
+}
