@@ -3,9 +3,9 @@ import { ByteReader, ByteWriter, DecodeError } from "@synod/wire";
 import fc from "fast-check";
 import { inspect } from "node:util";
 import { expect, test, vi } from "vitest";
-import { Change } from "../src/defined/change.ts";
-import { Timers } from "../src/defined/timers.ts";
+import { Change } from "../src/data/change.ts";
 import { readValue, ValueWriter, writeValue } from "../src/data/value-bytes.ts";
+import { applyWrites } from "../src/data/writes.ts";
 import { encodeState } from "../src/state.ts";
 
 const runs = { numRuns: 400, seed: 41 };
@@ -60,6 +60,21 @@ const commands = fc.array(fc.array(fc.tuple(fc.nat(steps.length - 1), fc.nat(19)
   maxLength: 6,
 });
 
+function begin<Root extends object>(root: Root) {
+  const change = new Change([root]);
+  const commit = (willChange?: (object: object) => void) => {
+    const writer = new ByteWriter();
+    const growth = change.write(writer);
+    const reader = new ByteReader(writer.view());
+    if (writer.length > 0) applyWrites([root], reader, willChange);
+    reader.end("record");
+    return growth;
+  };
+  return { draft: change.root(0) as Root, commit };
+}
+
+const viewOf = <Root extends object>(root: Root): Root => begin(root).draft;
+
 function bytesOf(value: unknown): Uint8Array {
   const writer = new ByteWriter();
   writeValue(writer, value);
@@ -73,9 +88,8 @@ test("commands see and leave the same with drafts as with the objects themselves
   const check = fc.property(commands, (all) => {
     const [real, kept] = [newState(), newState()];
     for (const command of all) {
-      const change = new Change();
+      const { draft, commit } = begin(kept);
       const before = encodeState(kept);
-      const draft = change.view(kept);
       for (const [step, one, other] of command) {
         expect(textOf(steps[step]?.(draft, one, other))).toBe(encodeState(steps[step]?.(real, one, other)));
       }
@@ -83,7 +97,7 @@ test("commands see and leave the same with drafts as with the objects themselves
         inspect(real, { depth: 5, breakLength: Infinity }),
       );
       expect(encodeState(kept)).toBe(before);
-      change.commit(() => undefined);
+      commit();
       expect(encodeState(kept)).toBe(encodeState(real));
     }
   });
@@ -96,9 +110,9 @@ test("a snapshot contains nothing of the commands that run while it is written",
     const [snapshot, writer] = [new ValueWriter(kept), new ByteWriter()];
     for (const command of all) {
       snapshot.write(writer, writer.length + 15);
-      const change = new Change();
-      for (const [step, one, other] of command) steps[step]?.(change.view(kept), one, other);
-      change.commit((object) => snapshot.preserve(object));
+      const { draft, commit } = begin(kept);
+      for (const [step, one, other] of command) steps[step]?.(draft, one, other);
+      commit((object) => snapshot.preserve(object));
     }
     snapshot.write(writer, Infinity);
     expect(encodeState(readValue(new ByteReader(writer.view())))).toBe(encodeState(newState()));
@@ -112,21 +126,17 @@ const call = (set: object, method: string, other: unknown): unknown => Reflect.g
 test.each([...setMethods, "union", "difference", "symmetricDifference"])("%s answers as for a real set", (method) => {
   const members = fc.array(fc.nat(5), { maxLength: 6 });
   const check = fc.property(members, members, (own, others) => {
-    const draft = new Change().view(new Set(own));
+    const draft = viewOf(new Set(own));
     const expected = textOf(call(new Set(own), method, new Set(others)));
-    for (const other of [
-      new Set(others),
-      new Map(others.map((each) => [each, "value"])),
-      new Change().view(new Set(others)),
-    ])
+    for (const other of [new Set(others), new Map(others.map((each) => [each, "value"])), viewOf(new Set(others))])
       expect(textOf(call(draft, method, other))).toBe(expected);
   });
   fc.assert(check, runs);
 });
 
 test.each(setMethods)("%s does not read a large set for a few members", (method) => {
-  const change = new Change();
-  const draft = change.view(new Set(Array.from({ length: 1000 }, (_, index) => index)));
+  const change = new Change([new Set(Array.from({ length: 1000 }, (_, index) => index))]);
+  const draft = change.root(0);
   const view = vi.spyOn(change, "view");
   call(draft, method, new Set([1, -1]));
   expect(view.mock.calls.length).toBeLessThan(10);
@@ -140,33 +150,33 @@ test("console.log shows a cycle, and each change of a draft", () => {
   };
   const shown = (state: ReturnType<typeof newCycle>) =>
     [1, 2].map((count) => ((state.bare.count = count), inspect(state, { depth: null })));
-  expect(shown(new Change().view(newCycle()))).toEqual(shown(newCycle()));
-  expect(inspect(new Change().view([1]), { customInspect: false })).toContain("use console.log");
+  expect(shown(viewOf(newCycle()))).toEqual(shown(newCycle()));
+  expect(inspect(viewOf([1]), { customInspect: false })).toContain("use console.log");
 });
 
 test("a key that a snapshot would lose is refused", () => {
-  const { list, object } = new Change().view(newState());
+  const { list, object } = viewOf(newState());
   expect(() => (list[-1] = 1)).toThrow(TypeError);
   expect(() => Object.assign(object, { [Symbol("id")]: 1 })).toThrow(TypeError);
 });
 
 test("a value that is not plain data leaves the state unchanged", () => {
   const kept = { count: 0, list: [] as unknown[] };
-  const change = new Change();
-  change.view(kept).count = 1;
-  change.view(kept).list.push({ deep: [new URL("http://example.com")] });
-  expect(() => change.commit(() => undefined)).toThrow("an instance of URL cannot be stored or sent");
+  const { draft, commit } = begin(kept);
+  draft.count = 1;
+  draft.list.push({ deep: [new URL("http://example.com")] });
+  expect(() => commit()).toThrow("an instance of URL cannot be stored or sent");
   expect(kept).toEqual({ count: 0, list: [] });
 });
 
 test("the state shares no object with the user's code, and a key cannot reach a prototype", () => {
   const [constant, kept] = [{ count: 0 }, { bytes: Uint8Array.of(1), byName: {} as Record<string, { count: number }> }];
   for (const step of [0, 1]) {
-    const change = new Change();
-    const { byName, bytes } = change.view(kept);
+    const { draft, commit } = begin(kept);
+    const { byName, bytes } = draft;
     (byName["__proto__"] ??= constant).count += step;
     bytes[0] = 5 + step;
-    change.commit(() => undefined);
+    commit();
   }
   expect([constant, Object.entries(kept.byName), kept.bytes]).toEqual([
     { count: 0 },
@@ -197,56 +207,34 @@ test("any value comes back from its bytes, and any bytes give a value or an erro
   fc.assert(check, runs);
 });
 
-test("timers come in the order of their times and ids, without the cancelled ones", () => {
-  const check = fc.property(fc.array(fc.tuple(fc.nat(9), fc.boolean()), { maxLength: 60, size: "max" }), (all) => {
-    const timers = new Timers();
-    const made = all.map(([at, isCancelled], id) => ({ id, at, isCancelled, command: "", input: new Uint8Array(0) }));
-    for (const timer of made) timers.add(timer);
-    for (const { id, isCancelled } of made) if (isCancelled) timers.remove(id);
-    for (const timer of made.filter(({ isCancelled }) => !isCancelled).toSorted((one, other) => one.at - other.at)) {
-      expect(timers.earliest).toBe(timer);
-      timers.remove(timer.id);
-    }
-    expect(timers.earliest).toBeUndefined();
-  });
-  fc.assert(check, runs);
-});
-
 test("an array has undefined where its elements were removed or skipped, and cannot grow without limit", () => {
   const kept = [1, 2, 3];
-  const change = new Change();
-  const list = change.view(kept);
+  const { draft, commit } = begin(kept);
+  const list = draft;
   list.length = 2;
   list.length = 4;
   Reflect.deleteProperty(list, 0);
   expect(() => (list[5 + 2 ** 20] = 1)).toThrow(RangeError);
-  change.commit(() => undefined);
+  commit();
   expect(kept).toStrictEqual([undefined, 2, undefined, undefined]);
 });
 
 test("bytes change only with the commit, and a set can be cleared", () => {
   const kept = { bytes: Uint8Array.of(1, 2), set: new Set([1]) };
-  const change = new Change();
-  change.view(kept).bytes[1] = 3;
-  change.view(kept).set.clear();
+  const { draft, commit } = begin(kept);
+  draft.bytes[1] = 3;
+  draft.set.clear();
   expect(kept).toEqual({ bytes: Uint8Array.of(1, 2), set: new Set([1]) });
-  change.commit(() => undefined);
+  commit();
   expect(kept).toEqual({ bytes: Uint8Array.of(1, 3), set: new Set() });
 });
 
 test("the state has copies of new dates and bytes", () => {
   const [date, bytes, kept] = [new Date(0), Uint8Array.of(0), [] as unknown[]];
-  const change = new Change();
-  change.view(kept).push(date, bytes);
-  change.commit(() => undefined);
+  const { draft, commit } = begin(kept);
+  draft.push(date, bytes);
+  commit();
   date.setTime(1);
   bytes[0] = 1;
   expect(kept).toEqual([new Date(0), Uint8Array.of(0)]);
-});
-
-test("timers keep their order when thousands are cancelled", () => {
-  const timers = new Timers();
-  for (let id = 1; id <= 3000; id++) timers.add({ id, at: -id, command: "", input: new Uint8Array(0) });
-  for (let id = 2; id < 3000; id++) timers.remove(id);
-  expect(timers.earliest?.id).toBe(3000);
 });

@@ -1,0 +1,131 @@
+/** The draft of an array. It is the handler of its view, and has no holes: missing elements are `undefined`. */
+import { entryBytes, primitiveBytes } from "../memory.ts";
+import { edit } from "../writes.ts";
+import { Draft, plainProperty, sharedTraps, type Edits } from "./draft.ts";
+import { newTarget } from "./shown.ts";
+
+/** One assignment must not fill the memory, for example with an index that a client has chosen. */
+const maxSkippedElements = 2 ** 20;
+/** Removing elements counts the memory of at most so many. */
+const maxDroppedElements = 256;
+/** The target of all proxies. It makes them arrays, and the traps give the rest. */
+const sharedTarget = newTarget<unknown[]>([]);
+
+/** The view has the elements of the original from `#start` to `#end`, and then those of `#added`. */
+export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandler<unknown[]> {
+  readonly view: unknown[] = new Proxy(sharedTarget, this);
+  #start = 0;
+  #end = this.original.length;
+  /** By their places in the original. */
+  #replaced: Map<number, unknown> | undefined;
+  #added: unknown[] | undefined;
+
+  static {
+    Object.assign(this.prototype, sharedTraps);
+  }
+
+  get(_target: unknown[], key: string | symbol): unknown {
+    if (key === "length") return this.#length;
+    const index = indexOf(key);
+    if (index !== undefined) return this.#at(index);
+    // The built-in methods would move every element, and so make a draft of each.
+    if (key === "shift") return () => this.#shift(1)[0];
+    if (key === "splice") return (...given: unknown[]) => this.#splice(given);
+    return key === "__proto__" ? undefined : Reflect.get(Array.prototype, key);
+  }
+
+  has(_target: unknown[], key: string | symbol): boolean {
+    const index = indexOf(key);
+    return index === undefined ? key in Array.prototype : index < this.#length;
+  }
+
+  set(_target: unknown[], key: string | symbol, value: unknown): boolean {
+    const index = indexOf(key === "length" ? String(value) : key);
+    if (index === undefined) return false;
+    if (index > this.#length + maxSkippedElements) {
+      throw new RangeError(`an array of ${this.#length} elements cannot grow to ${index} at once; use a Map`);
+    }
+    const at = this.#start + index;
+    if (at >= this.#end) {
+      const added = (this.#added ??= []);
+      while (added.length < at - this.#end) added.push(undefined);
+      if (key === "length") added.length = at - this.#end;
+      else added[at - this.#end] = value;
+    } else if (key === "length") [this.#end, this.#added] = [at, undefined];
+    else (this.#replaced ??= new Map()).set(at, value);
+    return true;
+  }
+
+  defineProperty(target: unknown[], key: string | symbol, property: PropertyDescriptor): boolean {
+    return "value" in property && this.set(target, key, property.value);
+  }
+
+  deleteProperty(target: unknown[], key: string | symbol): boolean {
+    return (indexOf(key) ?? Infinity) >= this.#length || this.set(target, key, undefined);
+  }
+
+  ownKeys(): string[] {
+    return [...Array.from({ length: this.#length }, (_, index) => String(index)), "length"];
+  }
+
+  getOwnPropertyDescriptor(target: unknown[], key: string | symbol): PropertyDescriptor | undefined {
+    if (key === "length") return { value: this.#length, writable: true };
+    return (indexOf(key) ?? Infinity) < this.#length ? plainProperty(this.get(target, key)) : undefined;
+  }
+
+  write(edits: Edits): void {
+    const { original } = this;
+    this.#replaced?.forEach((value, at) => {
+      if (at < this.#start || at >= this.#end) return;
+      edits.edit(edit.set, this, at);
+      edits.operand(value);
+      edits.grow(primitiveBytes(value));
+      edits.drop(original[at]);
+    });
+    if (this.#end < original.length) {
+      edits.edit(edit.truncate, this, this.#end);
+      this.#drop(edits, this.#end, original.length);
+    }
+    if (this.#start > 0) {
+      edits.edit(edit.shift, this, this.#start);
+      this.#drop(edits, 0, this.#start);
+    }
+    for (const value of this.#added ?? []) {
+      edits.edit(edit.add, this, value);
+      edits.grow(entryBytes.array + primitiveBytes(value));
+    }
+  }
+
+  get #length(): number {
+    return this.#end - this.#start + (this.#added?.length ?? 0);
+  }
+
+  #at(index: number): unknown {
+    const at = this.#start + index;
+    if (at >= this.#end) return this.#added?.[at - this.#end];
+    return this.#replaced?.has(at) === true ? this.#replaced.get(at) : this.drafts.view(this.original[at], this, at);
+  }
+
+  #shift(count: number): unknown[] {
+    const removed: unknown[] = [];
+    for (; removed.length < count && this.#start < this.#end; this.#start++) removed.push(this.#at(0));
+    return removed.length < count ? removed.concat(this.#added?.splice(0, count - removed.length) ?? []) : removed;
+  }
+
+  #splice(given: readonly unknown[]): unknown {
+    const [start, count] = given;
+    const isShift = given.length === 2 && start === 0 && typeof count === "number" && Number.isInteger(count);
+    return isShift ? this.#shift(count) : Reflect.apply(Array.prototype.splice, this.view, given);
+  }
+
+  #drop(edits: Edits, start: number, end: number): void {
+    edits.grow((start - end) * entryBytes.array);
+    for (let at = start; at < Math.min(end, start + maxDroppedElements); at++) edits.drop(this.original[at]);
+  }
+}
+
+function indexOf(key: string | symbol): number | undefined {
+  if (typeof key === "symbol") return undefined;
+  const index = Number(key) >>> 0;
+  return String(index) === key ? index : undefined;
+}

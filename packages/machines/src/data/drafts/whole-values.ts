@@ -1,0 +1,28 @@
+/** The views of dates and bytes are copies, which are compared with their originals at the end. */
+import { edit } from "../writes.ts";
+import { Draft, type Edits } from "./draft.ts";
+
+export class DateDraft extends Draft<Date> {
+  readonly view: Date = new Date(this.original);
+
+  write(edits: Edits): void {
+    if (!Object.is(this.view.getTime(), this.original.getTime())) edits.edit(edit.setTime, this, this.view.getTime());
+  }
+}
+
+export class BytesDraft extends Draft<Uint8Array> {
+  readonly view: Uint8Array = new Uint8Array(this.original);
+
+  write(edits: Edits): void {
+    const { view, original } = this;
+    let [start, end] = [0, view.length];
+    while (start < end && view[start] === original[start]) start += 1;
+    while (start < end && view[end - 1] === original[end - 1]) end -= 1;
+    if (start === end) return;
+    const part = view.subarray(start, end);
+    edits.edit(edit.overwrite, this, start);
+    edits.operand(part);
+    // The part does not stay in memory.
+    edits.drop(part);
+  }
+}

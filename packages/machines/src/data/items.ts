@@ -1,0 +1,163 @@
+/**
+ * The items of which values (`value-bytes.ts`) and records (`writes.ts`) consist. They are stored for ever.
+ *
+ *     item      tag u8 | what the tag needs: a number, a text, bytes, or the number of an earlier object
+ *     contents  for each container, in the order of their first appearance: count u32 | items
+ *
+ * The item of a container has only its kind. So nothing is recursive, and the remaining stack of a thread never decides
+ * whether a value can be read.
+ */
+import { exactText, writeText } from "@synod/replica/internal";
+import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
+import { ownBytes } from "./memory.ts";
+import { fill, isObject, itemsOf, kindOf, kinds, newContainer, requirePlain, type Kind } from "./plain-data.ts";
+
+/** The tags below these are the kinds of objects. Those from 32 on belong to records. */
+const tag = { earlier: 8, whole: 9, number: 10, text: 11, illFormedText: 12, bigint: 13, firstConstant: 16 } as const;
+const constants = [undefined, null, false, true, NaN];
+
+export class ItemWriter {
+  /** The estimated memory of the objects that were written so far. */
+  sizeBytes = 0;
+  #numbers: Map<object, number> | undefined;
+  /** The containers that were found. Those from `#begun` on have not been looked into. */
+  readonly #containers: object[] = [];
+  #begun = 0;
+
+  /** @throws TypeError if the value is not plain data */
+  item(writer: ByteWriter, value: unknown): void {
+    if (isObject(value)) this.object(writer, value);
+    else writePrimitive(writer, value);
+  }
+
+  protected object(writer: ByteWriter, object: object): void {
+    const numbers = (this.#numbers ??= new Map());
+    const number = numbers.get(object);
+    if (number !== undefined) {
+      writer.u8(tag.earlier);
+      return writer.u32(number);
+    }
+    const kind = kindOf(object);
+    numbers.set(object, numbers.size);
+    writer.u8(kinds.indexOf(kind));
+    if (kind !== "date" && kind !== "bytes") return void this.#containers.push(object);
+    const [content] = this.#counted(object, kind);
+    if (content instanceof Uint8Array) writer.bytes(content);
+    else writePrimitive(writer, content);
+  }
+
+  /** Writes the count of the next container, and returns its items, which must follow; undefined if none is left. */
+  protected beginContainer(writer: ByteWriter): readonly unknown[] | undefined {
+    const container = this.#containers[this.#begun];
+    if (container === undefined) return undefined;
+    this.#begun += 1;
+    const items = this.#counted(container, kindOf(container));
+    writer.u32(items.length);
+    return items;
+  }
+
+  /** Whether the contents of an object were read, so that its changes no longer matter. */
+  protected hasRead(object: object): boolean {
+    const [numbers, last] = [this.#numbers, this.#containers[this.#begun - 1]];
+    return last !== undefined && (numbers?.get(object) ?? Infinity) <= (numbers?.get(last) ?? -1);
+  }
+
+  protected itemsOf(object: object, kind: Kind): readonly unknown[] {
+    return itemsOf(object, kind);
+  }
+
+  #counted(object: object, kind: Kind): readonly unknown[] {
+    const items = this.itemsOf(object, kind);
+    this.sizeBytes += ownBytes(kind, items);
+    return items;
+  }
+}
+
+function writePrimitive(writer: ByteWriter, value: unknown): void {
+  if (typeof value === "string") {
+    // UTF-8 has no code for half a surrogate pair, but JSON has.
+    const isWellFormed = value.isWellFormed();
+    writer.u8(isWellFormed ? tag.text : tag.illFormedText);
+    const at = writer.reserve(4);
+    writeText(writer, isWellFormed ? value : JSON.stringify(value));
+    writer.setU32(at, writer.length - at - 4);
+  } else if (typeof value === "number" && Object.is(value, value >>> 0)) {
+    writer.u8(tag.whole);
+    writer.u32(value);
+  } else if (typeof value === "number" && !Number.isNaN(value)) {
+    writer.u8(tag.number);
+    const at = writer.reserve(8);
+    writer.numbers.setFloat64(at, value, true);
+  } else if (typeof value === "bigint") {
+    writer.u8(tag.bigint);
+    writer.text(value.toString(16));
+  } else {
+    requirePlain(value);
+    writer.u8(tag.firstConstant + constants.findIndex((each) => Object.is(each, value)));
+  }
+}
+
+export class ItemReader {
+  protected readonly reader: ByteReader;
+  readonly #more: (() => Uint8Array) | undefined;
+  readonly #objects: object[] = [];
+  readonly #containers: object[] = [];
+
+  /** @param more returns the next piece, when the reader has no bytes left */
+  constructor(reader: ByteReader, more?: () => Uint8Array) {
+    this.reader = reader;
+    this.#more = more;
+  }
+
+  /** A container is empty until `fillContainers`. @throws DecodeError */
+  item(): unknown {
+    return this.itemWith(this.#onward().u8("tag"));
+  }
+
+  fillContainers(): void {
+    // The loop also fills containers that are found while it runs.
+    for (const container of this.#containers) fill(container, this.#onward().u32("count"), () => this.item());
+  }
+
+  protected itemWith(found: number): unknown {
+    const { reader } = this;
+    if (found > tag.earlier) return readPrimitive(reader, found);
+    if (found === tag.earlier) return this.#objects[reader.u32("object")] ?? invalid(reader, "an earlier object");
+    const kind = kinds[found] ?? invalid(reader, "a tag");
+    let object: object;
+    if (kind === "date") object = new Date(Number(readPrimitive(reader, reader.u8("tag"))));
+    else if (kind === "bytes") object = new Uint8Array(reader.bytes("bytes"));
+    else this.#containers.push((object = newContainer(kind)));
+    this.#objects.push(object);
+    return object;
+  }
+
+  #onward(): ByteReader {
+    if (this.#more !== undefined && this.reader.remaining === 0) this.reader.reset(this.#more());
+    return this.reader;
+  }
+}
+
+function readPrimitive(reader: ByteReader, found: number): unknown {
+  switch (found) {
+    case tag.whole:
+      return reader.u32("number");
+    case tag.number:
+      reader.skip(8, "number");
+      return reader.numbers.getFloat64(reader.offset - 8, true);
+    case tag.text:
+      return exactText(reader.bytes("text"), "text", reader.offset);
+    case tag.illFormedText:
+      return String(JSON.parse(exactText(reader.bytes("text"), "text", reader.offset)));
+    case tag.bigint: {
+      const [, minus, digits] = /^(-?)([\da-f]+)$/.exec(reader.text("bigint")) ?? invalid(reader, "a bigint");
+      return minus === "" ? BigInt(`0x${digits}`) : -BigInt(`0x${digits}`);
+    }
+    default:
+      return found - tag.firstConstant in constants ? constants[found - tag.firstConstant] : invalid(reader, "a tag");
+  }
+}
+
+export function invalid(reader: ByteReader, expected: string): never {
+  throw new DecodeError("value", reader.offset, expected);
+}

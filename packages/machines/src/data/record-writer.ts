@@ -1,0 +1,119 @@
+/** Writes the edits of drafts as a record (see `writes.ts`), and estimates by how much they grow the state. */
+import type { ByteWriter } from "@synod/wire";
+import { asMember, type Draft, type Drafts, type Edits } from "./drafts/draft.ts";
+import { ItemWriter } from "./items.ts";
+import { primitiveBytes, reachableBytes } from "./memory.ts";
+import { isObject } from "./plain-data.ts";
+import { edit, oldTag } from "./writes.ts";
+
+export class RecordWriter extends ItemWriter implements Edits {
+  readonly #writer: ByteWriter;
+  readonly #drafts: Drafts;
+  #numbered = 0;
+  /** The objects of the state that the edits take out of a place, and those that they put into one. */
+  #dropped: object[] | undefined;
+  #stored: Set<object> | undefined;
+  /** The keys of sets and maps as far as they were read, so that many positions take one pass. */
+  #positions: Map<Draft, { readonly read: Map<unknown, number>; readonly later: Iterator<unknown> }> | undefined;
+
+  constructor(writer: ByteWriter, drafts: Drafts) {
+    super();
+    this.#writer = writer;
+    this.#drafts = drafts;
+  }
+
+  edit(kind: number, target: Draft, operand: unknown): void {
+    this.#writer.u8(kind);
+    this.#old(target);
+    // To name the key that is deleted does not store it.
+    const named = kind === edit.delete && isObject(operand) ? this.#drafts.draftOf(operand) : undefined;
+    if (named === undefined) this.operand(operand);
+    else this.#old(named);
+  }
+
+  operand(value: unknown): void {
+    this.item(this.#writer, value);
+  }
+
+  grow(sizeBytes: number): void {
+    this.sizeBytes += sizeBytes;
+  }
+
+  drop(original: unknown): void {
+    if (isObject(original)) (this.#dropped ??= []).push(original);
+    else this.sizeBytes -= primitiveBytes(original);
+  }
+
+  /** Completes the record, if it has an edit. Returns the growth in bytes. */
+  end(): number {
+    if (this.#numbered === 0) return 0;
+    const writer = this.#writer;
+    writer.u8(edit.end);
+    for (let items = this.beginContainer(writer); items !== undefined; items = this.beginContainer(writer))
+      for (const item of items) this.item(writer, item);
+    if (this.#dropped === undefined) return this.sizeBytes;
+    return this.sizeBytes - reachableBytes(this.#dropped, (object) => this.#stored?.has(object) === true);
+  }
+
+  protected override object(writer: ByteWriter, object: object): void {
+    const draft = this.#drafts.draftOf(object);
+    if (draft === undefined) return super.object(writer, object);
+    (this.#stored ??= new Set()).add(draft.original);
+    this.#old(draft);
+  }
+
+  #old(draft: Draft): void {
+    if (draft.number < 0) this.#reach(draft);
+    this.#tagged(oldTag.number, draft.number);
+  }
+
+  /** Writes the steps to a draft that are still missing. A path can be longer than the stack is deep. */
+  #reach(goal: Draft): void {
+    const waiting = [goal];
+    for (let draft = waiting.pop(); draft !== undefined; draft = waiting.pop()) {
+      const { parent, key } = draft;
+      const keyDraft = isObject(key) ? this.#drafts.draftOf(key) : undefined;
+      if (parent !== undefined && parent.number < 0) waiting.push(draft, parent);
+      else if (keyDraft !== undefined && keyDraft.number < 0) waiting.push(draft, keyDraft);
+      else this.#step(draft, keyDraft);
+    }
+  }
+
+  #step(draft: Draft, keyDraft: Draft | undefined): void {
+    const { parent, key } = draft;
+    if (parent === undefined) this.#tagged(oldTag.root, Number(key));
+    else if (key === asMember) {
+      this.#tagged(oldTag.position, parent.number);
+      this.#number(this.#positionOf(draft.original, parent));
+    } else {
+      this.#tagged(oldTag.key, parent.number);
+      if (keyDraft === undefined) this.operand(key);
+      else this.#tagged(oldTag.number, keyDraft.number);
+    }
+    draft.number = this.#numbered++;
+  }
+
+  /** The command has iterated up to this member, so this takes no longer than it did. */
+  #positionOf(member: object, parent: Draft): number {
+    const collection = parent.original as ReadonlySet<unknown>;
+    let keys = (this.#positions ??= new Map()).get(parent);
+    if (keys === undefined) this.#positions.set(parent, (keys = { read: new Map(), later: collection.keys() }));
+    while (!keys.read.has(member)) {
+      const next = keys.later.next();
+      if (next.done === true) throw new Error("the state has changed while a command ran on it");
+      keys.read.set(next.value, keys.read.size);
+    }
+    return keys.read.get(member);
+  }
+
+  #tagged(tag: number, number: number): void {
+    this.#writer.u8(tag);
+    this.#number(number);
+  }
+
+  #number(number: number): void {
+    let rest = number;
+    for (; rest >= 0x80; rest >>>= 7) this.#writer.u8(0x80 | (rest & 0x7f));
+    this.#writer.u8(rest);
+  }
+}
