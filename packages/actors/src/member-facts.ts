@@ -2,13 +2,7 @@
  * What the members say about themselves: which store and machines they can run, and which quota they wish. The leader's replica
  * proposes what follows from that, so that it is decided through the log.
  */
-import {
-  firstBuiltInMachines,
-  StoreWithMachines,
-  Versions,
-  type MachineDefinition,
-  type StateMachine,
-} from "@synod/machines/internal";
+import { StoreWithMachines, type MachineDefinition, type StateMachine } from "@synod/machines/internal";
 import { storeFormat, storeMachine, type KeyValueMachine, type QuotaWish, type Write } from "@synod/store/internal";
 
 export type Facts = Readonly<Record<string, unknown>>;
@@ -25,10 +19,10 @@ export class MemberFacts {
 
   /**
    * @param node the number of this node, if the others are in other processes
-   * @param isPeer every peer has the first built-in machines, and a wiped peer needs one of them to return
+   * @param isPeer whether a member that has not greeted counts as down
    */
   constructor(wish: QuotaWish | undefined, node?: number, isPeer = false) {
-    this.#assumed = isPeer ? new Versions(firstBuiltInMachines).facts : undefined;
+    this.#assumed = isPeer ? {} : undefined;
     this.own = { store: storeFormat, ...wish, node };
   }
 
@@ -65,12 +59,12 @@ export class MemberFacts {
 
   /** This node has the code of these machines. */
   has(definitions: readonly MachineDefinition[]): void {
-    Object.assign(this.own, new Versions(definitions).facts);
+    this.own["machines"] = definitions.map(({ name, version }) => `${name} ${version}`);
   }
 
   /** What this node tells another one when they connect. */
   get greeting(): Facts {
-    return { ...this.own, ...this.store?.facts };
+    return { ...this.own };
   }
 
   /** The absent mains of `cheap` count too, because they must apply the log when they return. */

@@ -22,7 +22,7 @@ export type ThreadParts = Pick<
   readonly lacksMachine?: boolean;
 };
 
-const timeSource = { wallClock: Date.now, random: Math.random };
+const timeSource = { wallClock: Date.now };
 /** How often replicas compare a small state. A mistake in a user's code is far more likely than faulty memory. */
 const [machineIntervalMs, storeIntervalMs] = [1000, 10_000];
 
@@ -127,7 +127,7 @@ export class NodeActors {
     if (machine.url !== keyValueModule.url || !this.#thread.protocol.runsMachines) return make;
     const definitions = [...builtInMachines, ...(await importDefinitions(machines))];
     this.#thread.facts?.has(definitions);
-    return () => new StoreWithMachines(make() as KeyValueMachine, definitions, { ...timeSource, failed });
+    return () => new StoreWithMachines(make() as KeyValueMachine, { ...timeSource, clocksDiffer: failed, earlierCode: definitions });
   }
 
   #contextWith(newMachine: () => StateMachine): ActorContext {

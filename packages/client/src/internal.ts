@@ -36,3 +36,4 @@ export { mayReadAgain, readRange, tellPages, type ReadPage } from "./key-value/w
 export { isWhole, readWhole } from "./key-value/whole-reply.ts";
 export { describeLease, listLeases } from "./key-value/lease-reads.ts";
 export { eachOf, promiseOf, resultOf } from "./base/routine.ts";
+export { recordOf, type RecordClient } from "./remote/records.ts";

@@ -1,14 +1,9 @@
 /** The first state of a cluster that is restored from a backup, with its defined machines. */
 import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "@synod/replica/internal";
 import { restoredParts, KeyValueMachine, storeMachine } from "@synod/store/internal";
-import { ByteWriter, crc32c } from "@synod/wire";
-import { backupRecord } from "./backup-record.ts";
-import { builtInMachines } from "./built-in.ts";
-import { splitSnapshot, StoreWithMachines } from "./defined/store-with-machines.ts";
-import { writeValue } from "./data/value-bytes.ts";
-import { peerNames } from "./peer-names.ts";
-import { revisionTimes } from "./revision-times.ts";
-import { revokedKeys } from "./revoked-keys.ts";
+import { EarlierMachines } from "./migrations/earlier-machines.ts";
+import { readState } from "./state-snapshot.ts";
+import { StoreWithMachines } from "./store-with-machines.ts";
 
 /**
  * The state of a backup without its sessions, changed as if it belonged to a later slot. If the store has revisions,
@@ -29,31 +24,18 @@ export function withoutSessions(
 }
 
 /**
- * The state of a backup for a protocol that runs no defined machines. Built-in machines that hold nothing are left out.
+ * The state of a backup for a protocol that runs no defined machines. The records are left out: they are about the old cluster, and these
+ * protocols are restored only with a new authority, which has not signed the revoked keys.
  *
  * @throws SnapshotMismatch if the state of a machine would be lost; DecodeError
  */
 export function withoutMachines(parts: Iterable<Uint8Array>, machineName: string): Iterable<Uint8Array> {
   if (machineName !== storeMachine) return parts;
   const { name, slot, sessions, reader } = readSnapshotStart(parts, machineName);
-  const { states, store } = splitSnapshot(restOf(reader));
-  // The names of peers belong to the old cluster, and so do the history and the backup.
-  states.delete(peerNames.name);
-  states.delete(revisionTimes.name);
-  states.delete(backupRecord.name);
-  // These protocols are restored only with a new authority, which has not signed the revoked keys.
-  states.delete(revokedKeys.name);
-  for (const [machine, { state }] of states) {
-    const empty = builtInMachines.find((each) => each.name === machine)?.initial();
-    if (checksumOf(state) === checksumOf(empty)) continue;
+  const { state, store } = readState(restOf(reader));
+  for (const machine of state instanceof EarlierMachines ? state.names : state.journals.names) {
     const found = `the state of ${machine}, which only the protocols multi and cheap can run`;
     throw new SnapshotMismatch("machine", found, "only the store");
   }
   return replicaParts({ name }, slot, sessions.capture(), store[Symbol.iterator]());
-}
-
-function checksumOf(value: unknown): number {
-  const bytes = new ByteWriter();
-  writeValue(bytes, value);
-  return crc32c(bytes.view());
 }

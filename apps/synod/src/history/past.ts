@@ -1,5 +1,6 @@
 /** Reads the past of a running cluster: the changes that it still has, and the times of its revisions. */
-import { CommandRefused, WrongService, type KeyValueClient, type RemoteCluster } from "@synod/client";
+import { CommandRefused, type KeyValueClient, type RemoteCluster } from "@synod/client";
+import { recordOf } from "@synod/client/internal";
 import type { KeyRange, RevisionChanges } from "@synod/machines";
 import { revisionTimes, type TimeMark } from "@synod/machines/internal";
 
@@ -9,10 +10,10 @@ export const patiently = { deadlineMs: 20_000 } as const;
 /** The times of revisions, or the reason why the cluster records none. */
 export async function marksOf(cluster: RemoteCluster): Promise<readonly TimeMark[] | string> {
   try {
-    return await cluster.clientOf(revisionTimes).marks();
+    return await recordOf(cluster, revisionTimes).marks(undefined);
   } catch (failure) {
-    if (!(failure instanceof CommandRefused || failure instanceof WrongService)) throw failure;
-    return "the cluster records no times: they need the protocol multi or cheap, and this release on all members";
+    if (!(failure instanceof CommandRefused)) throw failure;
+    return "the cluster records no times: they need the protocol multi or cheap";
   }
 }
 

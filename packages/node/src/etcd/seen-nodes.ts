@@ -1,6 +1,6 @@
 /** Lists the nodes of a cluster for clients of etcd. Each node reports the address at which it serves these clients. */
 import type { ClusterStatus, QueryOptions, RemoteCluster } from "@synod/client";
-import { clusterStatusOf, witnessesOf } from "@synod/client/internal";
+import { clusterStatusOf, witnessesOf, recordOf } from "@synod/client/internal";
 import { expectedMembers } from "@synod/client/internal/prompt";
 import type { SeenMember } from "@synod/etcd";
 import { peerNames } from "@synod/machines/internal";
@@ -153,7 +153,7 @@ export function peerNamesIn(
   let names = new Map(first);
   return async (nodes) => {
     if (nodes.every((node) => names.has(node))) return names;
-    const later = await recently((options) => cluster.clientOf(peerNames).names(clusterName, options));
+    const later = await recently((options) => recordOf(cluster, peerNames).names(clusterName, options));
     return (names = new Map([...first, ...(later ?? names)]));
   };
 }

@@ -1,20 +1,8 @@
 /** Decides which messages a client may send to a node. */
-import {
-  hasCommandOf,
-  hasLeaderCommand,
-  isOfClient,
-  isRead,
-  peerNames,
-  revisionTimes,
-  revokedKeys,
-  backupRecord,
-} from "@synod/machines/internal";
+import { hasLeaderCommand, hasRecordCommand, isOfClient, isRead } from "@synod/machines/internal";
 import { needsAdministration, storeMachine } from "@synod/store/internal";
 import { isCommand } from "@synod/protocol/internal";
 import { permissions, type Permission } from "@synod/transports/internal/network";
-
-/** Only clients that may administer can send commands to these machines. */
-const reservedMachines = [peerNames.name, revisionTimes.name, revokedKeys.name, backupRecord.name];
 
 /** The permission that a client needs for each kind of message. Clients must not send other kinds. */
 const clientMessages: Readonly<Record<string, Permission>> = {
@@ -51,7 +39,7 @@ export function maySend(may: Permission, message: ClientMessage, machine: string
   const isStore = machine === storeMachine;
   if (isStore && message.command instanceof Uint8Array && hasLeaderCommand(message.command)) return false;
   if (may === "administer") return true;
-  const isReserved = message.command instanceof Uint8Array && hasCommandOf(message.command, reservedMachines);
+  const isReserved = message.command instanceof Uint8Array && hasRecordCommand(message.command);
   const administers = isStore && (isReserved || needsAdministration(message));
   return !administers && permissions.indexOf(may) >= permissions.indexOf(needed);
 }

@@ -4,6 +4,7 @@
  * from its last reading, and from members that call it.
  */
 import type { RemoteCluster } from "@synod/client";
+import { recordOf } from "@synod/client/internal";
 import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
 import { maxAcceptors, type Founder } from "@synod/protocol/internal";
 import { readPlace, showPlace, type Place } from "@synod/transports/internal/network";
@@ -84,7 +85,7 @@ export class Announcements {
     { founders, node, name }: { readonly founders: readonly Founder[]; readonly node: number; readonly name: string },
     signal: AbortSignal,
   ): Promise<readonly AnnouncedMember[]> {
-    const [client, ofCluster] = [cluster.clientOf(peerNames), this.ofCluster(founders)];
+    const [client, ofCluster] = [recordOf(cluster, peerNames), this.ofCluster(founders)];
     const members = await client.announced(ofCluster, { signal, deadlineMs });
     const memberAddresses = members.flatMap(({ peerUrls: [url] }) => url?.replace(/^\w+:\/\//, "").toLowerCase() ?? []);
     if (memberAddresses.join() !== this.#folder.record.memberAddresses?.join()) this.#folder.keep({ memberAddresses });

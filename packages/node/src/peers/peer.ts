@@ -383,7 +383,7 @@ export class Peer implements AsyncDisposable {
     if (this.#claimed?.cluster === claim.cluster && this.#claimed.node > view.highest) return this.#claimed;
     const { signal } = this.#stopping;
     const claimed = await withCluster(founders, places, this.#keys.keys, async (cluster) => {
-      const [client, announcements] = [cluster.clientOf(peerNames), this.#announcements];
+      const [client, announcements] = [recordOf(cluster, peerNames), this.#announcements];
       if (announcements === undefined) return { node: await client.claim(claim, { signal }), id: undefined };
       const { peerUrls } = announcements.settings;
       return client.claimAnnounced({ ...claim, ...announcements.ofCluster(founders), peerUrls }, { signal });
@@ -395,7 +395,7 @@ export class Peer implements AsyncDisposable {
   #names(places: readonly Place[], founders: readonly Founder[]): Promise<ReadonlyMap<number, string> | undefined> {
     const { signal } = this.#stopping;
     return withCluster(founders, places, this.#keys.keys, (cluster) =>
-      cluster.clientOf(peerNames).names(clusterOf(founders), { signal }),
+      recordOf(cluster, peerNames).names(clusterOf(founders), { signal }),
     ).catch(() => undefined);
   }
 

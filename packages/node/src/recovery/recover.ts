@@ -162,7 +162,7 @@ const planOf = Effect.fnUntraced(function* (
 
 /** Writes of keys have marks, and commands of machines have the time of the log. */
 function timeOfLastWrite({ store }: Replayer): number | undefined {
-  return store && (Math.max(store.marks?.at(-1)?.atMs ?? 0, store.contents.now) || undefined);
+  return store && (Math.max(store.marks.at(-1)?.atMs ?? 0, store.nowMs) || undefined);
 }
 
 function changesAfter({ machine }: Replica, revision: number | undefined): readonly Change[] | undefined {

@@ -5,7 +5,7 @@
 import { importDefinitions, importMachine, keyValueModule, reportRejectionsOf } from "@synod/actors/internal";
 import type { MachineModule } from "@synod/actors/internal";
 import { splitMemberships } from "@synod/driver/internal";
-import { builtInMachines, Replica, StoreWithMachines } from "@synod/machines/internal";
+import { Replica, StoreWithMachines } from "@synod/machines/internal";
 import type { KeyValueMachine, MachineError, StateMachine } from "@synod/machines/internal";
 import { isMembershipValue, noOp } from "@synod/protocol/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
@@ -38,7 +38,7 @@ export class Replayer {
     if (typeof make !== "function") throw new TypeError(`${machine.url} exports no function named ${machine.factory}`);
     if (!isStore) return new Replayer(make());
     const definitions = await importDefinitions(machines.map((url) => ({ url })));
-    return new Replayer(new ReplayedStore(make() as KeyValueMachine, [...builtInMachines, ...definitions]));
+    return new Replayer(new ReplayedStore(make() as KeyValueMachine, { wallClock: () => 0, earlierCode: definitions }));
   }
 
   /** Undefined for a machine in place of the store, and for the store of an earlier release. */

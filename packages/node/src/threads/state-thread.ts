@@ -78,8 +78,8 @@ async function migrateStore(): Promise<void> {
 function reconcileRevoked(fresh: readonly RevokedKey[]): readonly RevokedKey[] {
   for (const each of fresh) revoked.set(each.key, each);
   const { store } = facts;
-  const recorded = store?.revoked;
-  if (store === undefined || recorded === undefined) return [];
+  if (store === undefined) return [];
+  const recorded = store.revoked;
   store.unrecordedKeys = [...revoked.values()].filter(({ key }) => !recorded.has(key));
   return [...recorded.values()].filter(({ key }) => !revoked.has(key));
 }

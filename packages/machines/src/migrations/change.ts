@@ -1,7 +1,7 @@
 /**
  * The changes of one command. A command gets drafts instead of the objects of the state. A draft looks like its object,
- * but keeps all writes to itself until the command has returned. So a command that throws has changed nothing, a query
- * cannot change anything, and both take time only for what they touch.
+ * but keeps all writes to itself until the command has returned. So a command that throws has changed nothing, and a command
+ * takes time only for what it touches.
  */
 import { arrayDraft } from "./drafts/array.ts";
 import { mapDraft, setDraft } from "./drafts/collections.ts";
@@ -52,21 +52,16 @@ export class Change implements Drafts {
    * @throws TypeError if a new value is not plain data; nothing has changed then
    */
   commit(changes: (object: object) => void): void {
-    for (const [original, write] of this.prepare()) {
-      changes(original);
-      write();
-    }
-  }
-
-  /** Does everything of `commit` that can fail, and returns the writes that remain. */
-  prepare(): readonly (readonly [original: object, write: () => void])[] {
     const writes: (readonly [object, () => void])[] = [];
     for (const [original, draft] of this.#drafts) {
       const write = draft.prepare(this.#own);
       if (write !== undefined) writes.push([original, write]);
     }
     this.#fillCopies();
-    return writes;
+    for (const [original, write] of writes) {
+      changes(original);
+      write();
+    }
   }
 
   /** The value as a new state, once the change is committed. @throws TypeError if it is no object of plain data */
@@ -102,16 +97,3 @@ export class Change implements Drafts {
     }
   }
 }
-
-/**
- * A change that is only tried, so it may be stricter than one that a log repeats. `structuredClone` silently turns the draft of a map or set into
- * an empty object, and a migration would lose its entries. Here these drafts have a property that cannot be cloned.
- */
-export class TriedChange extends Change {
-  override view<Value>(value: Value): Value {
-    const view = super.view(value);
-    return view instanceof Map || view instanceof Set ? Object.assign(view, notCloneable) : view;
-  }
-}
-
-const notCloneable = { entriesOfState: Symbol("a map or set of the state") };

@@ -3,8 +3,7 @@
  * copy of the cluster, and a target without the backup from one that is new. The leader's replica proposes what its writer reports.
  */
 import type { DueCommand, DueHost } from "@synod/replica/internal";
-import { encodeMachineCommand } from "./defined/calls.ts";
-import { defineMachine } from "./defined/definition.ts";
+import { defineRecord, encodeRecordCommand } from "./definition.ts";
 
 export interface BackupPlace {
   /** The setting of the nodes, and the folder in that target. */
@@ -38,13 +37,11 @@ export interface BackupReport {
 
 export const maxEpochs = 100;
 
-export const backupRecord = defineMachine(import.meta, {
+export const backupRecord = defineRecord({
   name: "synod/backup",
-  version: 1,
   initial: (): BackupRecord => ({ place: undefined, epochs: [] }),
   commands: {
-    /** The replica adds the slot in which the command runs. */
-    report(state, { epoch, place, slot }: BackupReport & { readonly slot: number }): void {
+    report(state, { epoch, place }: BackupReport, { slot }): void {
       if (place !== undefined) state.place = place;
       if (state.epochs.at(-1)?.id !== epoch) state.epochs.push({ id: epoch, firstSlot: slot });
       if (state.epochs.length > maxEpochs) state.epochs.shift();
@@ -55,16 +52,16 @@ export const backupRecord = defineMachine(import.meta, {
 
 /** The command that brings the record up to date, unless it is. */
 export function dueBackupReport(
-  record: BackupRecord | undefined,
+  record: BackupRecord,
   report: BackupReport | undefined,
   members: DueHost["members"],
 ): readonly DueCommand[] {
-  if (record === undefined || report === undefined) return [];
+  if (report === undefined) return [];
   const { epoch } = report;
   const place = report.place && replaces(report.place, record.place, members) ? report.place : undefined;
   if (place === undefined && record.epochs.at(-1)?.id === epoch) return [];
   const write: DueCommand["write"] = (command) =>
-    encodeMachineCommand(command, { machine: backupRecord.name, name: "report", input: { epoch, place } });
+    encodeRecordCommand(command, { record: backupRecord.name, name: "report", input: { epoch, place } });
   return [{ name: `backup ${epoch} ${place?.archive} ${place?.head}`, afterMs: 0, write }];
 }
 

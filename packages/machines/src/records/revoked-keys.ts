@@ -3,8 +3,7 @@
  * need no majority, and the leader's replica proposes what this copy lacks.
  */
 import type { DueCommand } from "@synod/replica/internal";
-import { encodeMachineCommand } from "./defined/calls.ts";
-import { defineMachine } from "./defined/definition.ts";
+import { defineRecord, encodeRecordCommand } from "./definition.ts";
 
 export interface RevokedKey {
   /** The SHA-256 of the public key, in hexadecimal. */
@@ -18,9 +17,8 @@ export interface RevokedKey {
 export const maxRevokedKeys = 10_000;
 const keysPerCommand = 500;
 
-export const revokedKeys = defineMachine(import.meta, {
+export const revokedKeys = defineRecord({
   name: "synod/revoked-keys",
-  version: 1,
   initial: () => ({ byKey: new Map<string, RevokedKey>() }),
   commands: {
     add({ byKey }, keys: readonly RevokedKey[]): void {
@@ -29,19 +27,19 @@ export const revokedKeys = defineMachine(import.meta, {
       }
     },
   },
-  queries: { all: ({ byKey }): readonly RevokedKey[] => [...byKey.values()] },
+  queries: {},
 });
 
 /** The command that adds the keys which a node knows and the state lacks. */
 export function dueKeys(
-  recorded: ReadonlyMap<string, RevokedKey> | undefined,
+  recorded: ReadonlyMap<string, RevokedKey>,
   known: readonly RevokedKey[],
 ): readonly DueCommand[] {
-  if (recorded === undefined || recorded.size >= maxRevokedKeys) return [];
+  if (recorded.size >= maxRevokedKeys) return [];
   const input = known.filter(({ key }) => !recorded.has(key)).slice(0, keysPerCommand);
   if (input.length === 0) return [];
   const write: DueCommand["write"] = (command) =>
-    encodeMachineCommand(command, { machine: revokedKeys.name, name: "add", input });
+    encodeRecordCommand(command, { record: revokedKeys.name, name: "add", input });
   return [{ name: `revoked keys after ${recorded.size}`, afterMs: 0, write }];
 }
 

@@ -1,18 +1,17 @@
 /** One defined machine on one replica: its state and timers, and the version of its code that runs them. */
-import { isExhaustion, MachineError, messageOf, partBytes, partsOf, type PartsReader } from "@synod/replica/internal";
+import { isExhaustion, MachineError, partBytes, partsOf, type PartsReader } from "@synod/replica/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
-import { checkInput } from "../standard-schema.ts";
-import { AnswerChecksums } from "./answer-checksums.ts";
-import { outcomeKind } from "./calls.ts";
-import { Change } from "./change.ts";
-import type { CommandContext, MachineDefinition } from "./definition.ts";
-import { describeError } from "./errors.ts";
-import type { LogTime } from "./log-time.ts";
-import { Timers, type Timer } from "./timers.ts";
 import { readValue, ValueWriter, writeValue } from "../data/value-bytes.ts";
+import { checkInput } from "../standard-schema.ts";
+import { Change } from "./change.ts";
+import type { CommandContext, EarlierCode } from "./earlier-code.ts";
+import type { EarlierTime } from "./earlier-time.ts";
+import { describeError } from "./errors.ts";
+import { Timers, type Timer } from "./timers.ts";
 
+const outcomeKind = { answer: 0, error: 1 } as const;
 /** The limit for the waiting timers of one machine. */
-export const maxTimers = 2_000_000;
+const maxTimers = 2_000_000;
 /** The number of timers of one machine that run at once. The others run a moment later. */
 const timersAtOnce = 5000;
 
@@ -22,8 +21,6 @@ export class MachineState {
   state: object;
   readonly timers = new Timers();
   lastTimer = 0;
-  /** Not replicated. */
-  readonly checksums = new AnswerChecksums();
   /** The snapshots that are being written. */
   readonly #writers = new Set<ValueWriter>();
 
@@ -33,7 +30,6 @@ export class MachineState {
   }
 
   commit(change: Change): void {
-    this.checksums.clear();
     change.commit((object) => this.#writers.forEach((writer) => writer.preserve(object)));
   }
 
@@ -68,87 +64,48 @@ function* piecesOf(value: ValueWriter): Generator<Uint8Array, undefined> {
   return undefined;
 }
 
-/** The state with which a version begins, and the change that must be committed for it. Throws what the user's code throws. */
-export function firstState(
-  { initial, migrate }: MachineDefinition,
-  old: MachineState | undefined,
-  change = new Change(),
-): [object, Change] {
-  const before = change.view(old?.state);
-  return [change.asState(before === undefined ? initial() : migrate ? migrate(before as never) : before), change];
-}
-
-export interface TimerHost {
-  /** Receives errors of the user's code that no caller gets. */
-  readonly failed: (message: string) => void;
-  /** For the simulator: a timer of a machine has run, with this outcome. */
-  readonly timerRan?: (machine: string, timer: Timer, outcome: Uint8Array) => void;
-}
-
 export class RunningMachine {
-  readonly #code: MachineDefinition;
+  readonly #code: EarlierCode;
   readonly #kept: MachineState;
-  readonly #time: LogTime;
+  readonly #time: EarlierTime;
 
-  constructor(code: MachineDefinition, kept: MachineState, time: LogTime) {
+  constructor(code: EarlierCode, kept: MachineState, time: EarlierTime) {
     this.#code = code;
     this.#kept = kept;
     this.#time = time;
   }
 
-  get checksums(): AnswerChecksums {
-    return this.#kept.checksums;
-  }
-
-  /** Runs a command, and writes its outcome. Returns what it has thrown, if anything. */
-  command(name: string, input: unknown, reply: ByteWriter): { readonly thrown: unknown } | undefined {
+  /** Runs a command, and writes its outcome. Returns whether it has succeeded. */
+  command(name: string, input: unknown, reply: ByteWriter): boolean {
+    const at = reply.length;
     try {
-      return this.#attempt(reply, () => this.#run(name, input, reply));
-    } catch (failure) {
-      throw isExhaustion(failure)
-        ? new MachineError(this.#code.name, "apply", failure, `the command ${name}`)
-        : failure;
+      this.#run(name, input, reply);
+      return true;
+    } catch (thrown) {
+      if (isExhaustion(thrown)) throw new MachineError(this.#code.name, "apply", thrown, `the command ${name}`);
+      reply.truncate(at);
+      reply.u8(outcomeKind.error);
+      writeValue(reply, describeError(thrown, this.#code.errors ?? {}));
+      return false;
     }
   }
 
-  query(name: string, input: unknown, reply: ByteWriter): void {
-    this.#attempt(reply, () => {
-      const run = this.#find("query", this.#code.queries, name);
-      writeAnswer(reply, run(new Change().view(this.#kept.state), this.#checked(name, input)));
-    });
-  }
-
-  /** Runs the timers whose time has come. Returns whether there were any. */
-  runTimers({ failed, timerRan }: TimerHost): boolean {
+  /** Runs the timers whose time has come. A timer that these commands set waits for the next time. */
+  runTimers(): void {
     const { timers, lastTimer } = this.#kept;
-    let count = 0;
-    let failure: string | undefined;
-    let others = 0;
-    // A timer that these commands set waits for the next time, so that a chain of timers cannot block the replica.
-    for (
-      let timer = timers.earliest;
-      timer && timer.at <= this.#time.now && timer.id <= lastTimer;
-      timer = timers.earliest
-    ) {
+    for (let left = timersAtOnce; left > 0; left--) {
+      const timer = timers.earliest;
+      if (timer === undefined || timer.at > this.#time.now || timer.id > lastTimer) return;
       timers.remove(timer.id);
-      const reply = new ByteWriter(16);
-      const outcome = this.command(timer.command, readValue(new ByteReader(timer.input)), reply);
-      timerRan?.(this.#code.name, timer, reply.view());
-      if (outcome !== undefined && failure !== undefined) others += 1;
-      else if (outcome !== undefined) failure = `${timer.command}: ${messageOf(outcome.thrown)}`;
-      if (++count === timersAtOnce) break;
+      this.command(timer.command, readValue(new ByteReader(timer.input)), new ByteWriter(16));
     }
-    const more = others === 0 ? "" : `; ${others} more failed at the same time`;
-    if (failure !== undefined)
-      failed(`a timer of the machine ${this.#code.name} failed, and is not repeated: ${failure}${more}`);
-    return count > 0;
   }
 
   #run(name: string, input: unknown, reply: ByteWriter): void {
     const kept = this.#kept;
     const change = new Change();
     const [added, cancelled]: [Timer[], number[]] = [[], []];
-    const run = this.#find("command", this.#code.commands, name);
+    const run = this.#find(name);
     const context = this.#context(added, cancelled);
     writeAnswer(reply, run(change.view(kept.state), this.#checked(name, input), context));
     kept.commit(change);
@@ -157,28 +114,15 @@ export class RunningMachine {
     for (const id of cancelled) kept.timers.remove(id);
   }
 
-  #attempt(reply: ByteWriter, work: () => void): { readonly thrown: unknown } | undefined {
-    const at = reply.length;
-    try {
-      work();
-      return undefined;
-    } catch (thrown) {
-      if (isExhaustion(thrown)) throw thrown;
-      reply.truncate(at);
-      reply.u8(outcomeKind.error);
-      writeValue(reply, describeError(thrown, this.#code.errors));
-      return { thrown };
-    }
-  }
-
-  #find(what: string, functions: object, name: string): (...parameters: unknown[]) => unknown {
-    if (Object.hasOwn(functions, name)) return Reflect.get(functions, name).bind(functions);
-    const { name: machine, version } = this.#code;
-    throw new TypeError(`the cluster runs version ${version} of the machine ${machine}, which has no ${what} ${name}`);
+  #find(name: string): (...parameters: unknown[]) => unknown {
+    const { name: machine, version, commands } = this.#code;
+    if (Object.hasOwn(commands, name)) return Reflect.get(commands, name).bind(commands);
+    throw new TypeError(`the cluster runs version ${version} of the machine ${machine}, which has no command ${name}`);
   }
 
   #checked(name: string, input: unknown): unknown {
-    const schema = Object.hasOwn(this.#code.inputs, name) ? this.#code.inputs[name] : undefined;
+    const { inputs = {} } = this.#code;
+    const schema = Object.hasOwn(inputs, name) ? inputs[name] : undefined;
     return schema === undefined ? input : checkInput(schema, input, name);
   }
 

@@ -1,8 +1,8 @@
 /**
- * The machine from which a peer takes the number of its next node. No two peers may ever get the same one. In a cluster whose
+ * The record from which a peer takes the number of its next node. No two peers may ever get the same one. In a cluster whose
  * members are announced, as in etcd, it also has the list of these members.
  */
-import { defineMachine } from "./defined/definition.ts";
+import { defineRecord } from "./definition.ts";
 
 /** A member that was announced before its start, or with which the cluster began. */
 export interface AnnouncedMember {
@@ -46,10 +46,8 @@ type Update = OfCluster & Pick<AnnouncedMember, "id"> & Partial<Omit<AnnouncedMe
 
 const initial = (): Names => ({ cluster: "", last: 0, byNode: new Map(), announced: [], lastId: 0 });
 
-/** Only clients that may administer can send its commands. */
-export const peerNames = defineMachine(import.meta, {
+export const peerNames = defineRecord({
   name: "synod/peers",
-  version: 1,
   initial,
   commands: {
     claim: (state, claim: Claim) => nextNode(begun(state, claim), claim),

@@ -1,8 +1,7 @@
-/** Decides when the leader writes its time to the log although no command needs it: for timers, and for the deadlines of keys. */
+/** Decides when the leader writes its time to the log although no command needs it: for the deadlines of keys. */
 import type { DueCommand } from "@synod/replica/internal";
 import type { KeyValueMachine } from "@synod/store";
 import { writeTime, type TimeSource } from "./log-time.ts";
-import type { MachineState } from "./running-machine.ts";
 
 /** If the time in the log is further ahead of the clock, it goes on in steps. */
 const [maxAheadMs, stepMs] = [60_000, 1000];
@@ -20,27 +19,21 @@ export class DueTimes {
 
   /** @param logMs the time in the log */
   *due(
-    states: ReadonlyMap<string, MachineState>,
     deadlines: KeyValueMachine["deadlines"],
     logMs: number,
   ): Generator<DueCommand, undefined> {
     const source = this.#source;
     const clockMs = source.wallClock();
-    for (const [name, { timers }] of states) {
-      const timer = timers.earliest;
-      if (timer === undefined || timer.at > Math.max(logMs, clockMs)) continue;
-      yield { name: `timer ${timer.id} of ${name}`, afterMs: 0, write: (command) => writeTime(command, source) };
-    }
     // Many keys take several commands, so the name changes with their number.
     if (deadlines !== undefined && deadlines.firstMs <= Math.max(logMs, clockMs)) {
       const name = `deadline ${deadlines.firstMs} of ${deadlines.count} keys`;
       yield { name, afterMs: 0, write: (command) => writeTime(command, source) };
     }
-    // After a leader's clock was far ahead, timers would stand still until the true time has caught up. So the time goes on
+    // After a leader's clock was far ahead, deadlines would stand still until the true time has caught up. So the time goes on
     // in steps. These are slower than a clock, so that the two meet again.
     this.#compare(logMs - clockMs);
-    if (!this.#isAhead || !(deadlines || [...states.values()].some(({ timers }) => timers.size > 0))) return undefined;
-    const step = { wallClock: () => logMs + stepMs, random: source.random };
+    if (!this.#isAhead || deadlines === undefined) return undefined;
+    const step = { wallClock: () => logMs + stepMs };
     yield { name: `step after ${logMs}`, afterMs: stepMs, write: (command) => writeTime(command, step) };
     return undefined;
   }
@@ -50,7 +43,7 @@ export class DueTimes {
     this.#isAhead = aheadMs > (wasAhead ? stepMs : maxAheadMs);
     if (wasAhead || !this.#isAhead) return;
     this.#clocksDiffer(
-      `the time of the machines is ${Math.round(aheadMs / 1000)} seconds ahead of this node's clock, so timers may be slow: check the clocks of all nodes`,
+      `the time in the log is ${Math.round(aheadMs / 1000)} seconds ahead of this node's clock, so keys may expire late: check the clocks of all nodes`,
     );
   }
 }

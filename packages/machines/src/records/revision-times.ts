@@ -3,10 +3,9 @@
  * revision that it has applied. So a put does no work for it, and an idle cluster makes no marks.
  */
 import type { DueCommand } from "@synod/replica/internal";
-import { encodeMachineCommand } from "./defined/calls.ts";
-import { defineMachine } from "./defined/definition.ts";
-import type { TimeSource } from "./defined/log-time.ts";
-import { requireWhole } from "./jobs/limits.ts";
+import { requireWhole } from "../jobs/limits.ts";
+import type { TimeSource } from "../log-time.ts";
+import { defineRecord, encodeRecordCommand } from "./definition.ts";
 
 /** All revisions up to this one were written before this time, in milliseconds since 1970 on the leader's clock. */
 export interface TimeMark {
@@ -21,9 +20,8 @@ export const maxMarks = 10_000;
 /** The last time that a `Date` can have. */
 const maxTimeMs = 8.64e15;
 
-export const revisionTimes = defineMachine(import.meta, {
+export const revisionTimes = defineRecord({
   name: "synod/revision-times",
-  version: 1,
   /** Ordered by revision. The times are as the leaders gave them, so they may go back. */
   initial: (): { marks: TimeMark[] } => ({ marks: [] }),
   commands: {
@@ -44,17 +42,17 @@ export const revisionTimes = defineMachine(import.meta, {
 
 /** The command that marks the current revision, unless it has a mark. */
 export function dueMark(
-  marks: readonly TimeMark[] | undefined,
+  marks: readonly TimeMark[],
   revisions: { readonly current: number; readonly compacted: number } | undefined,
   source: TimeSource,
 ): readonly DueCommand[] {
-  const marked = marks?.at(-1)?.revision ?? 0;
-  if (marks === undefined || revisions === undefined || revisions.current <= marked) return [];
+  const marked = marks.at(-1)?.revision ?? 0;
+  if (revisions === undefined || revisions.current <= marked) return [];
   const write: DueCommand["write"] = (command) => {
     // The clock is read after the revision, so all writes up to this revision were made before that time.
     const { current: revision, compacted } = revisions;
     const input = { revision, compacted, atMs: Math.floor(source.wallClock()) + 1 };
-    encodeMachineCommand(command, { machine: revisionTimes.name, name: "mark", input });
+    encodeRecordCommand(command, { record: revisionTimes.name, name: "mark", input });
   };
   return [{ name: `mark after revision ${marked}`, afterMs: marked === 0 ? 0 : markAfterMs, write }];
 }

@@ -1,0 +1,40 @@
+/** Calls the records of a cluster, such as the names of its peers. They share one session, which sends nothing else. */
+import { encodeRecordCommand, encodeRecordQuery, readPlainData } from "@synod/machines/internal";
+import type { RecordCall, RecordDefinition } from "@synod/machines/internal";
+import type { CallOptions, QueryOptions } from "../base/admission.ts";
+import type { MachineClient } from "../session/machine-client.ts";
+import type { RemoteCluster } from "./connect.ts";
+
+type Calls<Functions, Options> = {
+  readonly [Name in keyof Functions]: Functions[Name] extends (...parameters: infer Given) => infer Answer
+    ? (input: Given[1], options?: Options) => Promise<Answer>
+    : never;
+};
+
+/** A function for each command and query. They reject with a ClientError. */
+export type RecordClient<Definition extends RecordDefinition> = Calls<Definition["commands"], CallOptions> &
+  Calls<Definition["queries"], QueryOptions>;
+
+const codec = {
+  encodeCommand: encodeRecordCommand,
+  encodeQuery: encodeRecordQuery,
+  readReply: readPlainData,
+  readAnswer: readPlainData,
+};
+
+const sessions = new WeakMap<RemoteCluster, MachineClient<RecordCall, unknown, RecordCall, unknown>>();
+
+/** The client closes with the cluster. */
+export function recordOf<Definition extends RecordDefinition>(
+  cluster: RemoteCluster,
+  { name: record, commands, queries }: Definition,
+): RecordClient<Definition> {
+  const session = sessions.get(cluster) ?? cluster.machineClient(codec);
+  sessions.set(cluster, session);
+  const calls = (functions: object, method: "command" | "query") =>
+    Object.keys(functions).map((name) => [
+      name,
+      (input: unknown, options?: QueryOptions) => session[method]({ record, name, input }, options),
+    ]);
+  return Object.fromEntries([...calls(commands, "command"), ...calls(queries, "query")]);
+}

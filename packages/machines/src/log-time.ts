@@ -1,0 +1,42 @@
+/**
+ * The time that leaders write to the log. Keys with a deadline need it.
+ *
+ *     time, timeIfDue    kind u8 | milliseconds since 1970 integer | a seed, which only earlier machines use, integer
+ */
+import { encodeDue, hasCallOfKind, isOfClient } from "@synod/replica/internal";
+import { commandKind } from "@synod/store/internal";
+import type { ByteWriter } from "@synod/wire";
+import { convertKind } from "./migrations/kinds.ts";
+
+export const timeKind = { time: 31, timeIfDue: 44 } as const;
+
+/** The clock of a node. It only decides what the node proposes. */
+export interface TimeSource {
+  /** In milliseconds since 1970. */
+  readonly wallClock: () => number;
+}
+
+export function writeTime(command: ByteWriter, { wallClock }: TimeSource, kind: number = timeKind.time): void {
+  command.u8(kind);
+  command.integer(Math.max(0, Math.floor(wallClock())));
+  command.integer(0);
+}
+
+const timedKinds: ReadonlySet<number> = new Set([commandKind.timedTransaction]);
+
+/** The entry that a leader proposes before a request that needs the time; undefined for any other request. */
+export function timeEntryFor(request: Uint8Array, proposer: number, source: TimeSource): Uint8Array | undefined {
+  if (!isOfClient(request) || !hasCallOfKind(request, true, timedKinds)) return undefined;
+  return encodeDue(proposer, [(command) => writeTime(command, source)]);
+}
+
+/**
+ * The first entry of a new leader. It converts the state of an earlier release, so that nothing after it runs the earlier way.
+ * And it ends the keys whose deadline has passed while the cluster had no leader.
+ */
+export function firstEntryOf(proposer: number, source: TimeSource): Uint8Array {
+  return encodeDue(proposer, [
+    (command) => command.u8(convertKind),
+    (command) => writeTime(command, source, timeKind.timeIfDue),
+  ]);
+}
