@@ -3,7 +3,6 @@
  * data.
  */
 import { ByteWriter } from "@synod/wire";
-import { fingerprintOf } from "./defined/versions.ts";
 import { encodeAnswer, readSent } from "./json-text.ts";
 import {
   isExhaustion,
@@ -74,7 +73,6 @@ export function jsonMachine<State, Command = unknown, Reply = unknown, Query = u
   return {
     name,
     ...(version === undefined ? {} : { version }),
-    fingerprint: fingerprintOf([initial, parse, apply]),
     apply(command, reply) {
       const bytes = command.raw(command.remaining, "JSON");
       const answer = refusing(() => kept.apply(bytes));

@@ -11,7 +11,7 @@ export interface EarlierCode {
   readonly inputs?: Readonly<Record<string, StandardSchema>>;
   readonly errors?: ErrorClasses;
   readonly previous?: EarlierCode | undefined;
-  readonly migrate?: ((state: never, ...rest: never) => unknown) | undefined;
+  readonly migrate?: ((state: never) => unknown) | undefined;
 }
 
 export interface CommandContext<CommandName extends string = string> {
