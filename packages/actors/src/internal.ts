@@ -2,6 +2,7 @@
 export * from "./index.ts";
 export * from "./control.ts";
 export { ThreadEnded } from "./errors.ts";
+export { importEarlierCode } from "./earlier-code.ts";
 export { importDefinitions } from "./definitions.ts";
 export * from "./machine-module.ts";
 export { MemberFacts, type Facts } from "./member-facts.ts";

@@ -2,7 +2,7 @@
  * What the members say about themselves: which store and machines they can run, and which quota they wish. The leader's replica
  * proposes what follows from that, so that it is decided through the log.
  */
-import { StoreWithMachines, type MachineDefinition, type StateMachine } from "@synod/machines/internal";
+import { StoreWithMachines, type StateMachine } from "@synod/machines/internal";
 import { storeFormat, storeMachine, type KeyValueMachine, type QuotaWish, type Write } from "@synod/store/internal";
 
 export type Facts = Readonly<Record<string, unknown>>;
@@ -14,16 +14,15 @@ export class MemberFacts {
   #members: readonly number[] = [];
   #machine: StateMachine | undefined;
 
-  /** The facts of a member that has not greeted this node. */
-  readonly #assumed: Facts | undefined;
+  readonly #isPeer: boolean;
 
   /**
    * @param node the number of this node, if the others are in other processes
    * @param isPeer whether a member that has not greeted counts as down
    */
   constructor(wish: QuotaWish | undefined, node?: number, isPeer = false) {
-    this.#assumed = isPeer ? {} : undefined;
-    this.own = { store: storeFormat, ...wish, node };
+    this.#isPeer = isPeer;
+    this.own = { store: `${storeFormat} with journals`, ...wish, node };
   }
 
   /** The facts of each member; undefined for one that has not greeted this node. */
@@ -31,7 +30,7 @@ export class MemberFacts {
     const own = this.own["node"];
     if (own === undefined) return [this.own];
     return this.#members.map((node) =>
-      node === own ? this.own : (this.others.get(node) ?? (this.#assumed && { ...this.#assumed, node, isDown: true })),
+      node === own ? this.own : (this.others.get(node) ?? (this.#isPeer ? { node, isDown: true } : undefined)),
     );
   }
 
@@ -55,16 +54,6 @@ export class MemberFacts {
   get migration(): readonly Write[] {
     const machine = this.store?.store ?? this.#machine;
     return (machine?.name === storeMachine ? (machine as Partial<KeyValueMachine>).migration : undefined) ?? [];
-  }
-
-  /** This node has the code of these machines. */
-  has(definitions: readonly MachineDefinition[]): void {
-    this.own["machines"] = definitions.map(({ name, version }) => `${name} ${version}`);
-  }
-
-  /** What this node tells another one when they connect. */
-  get greeting(): Facts {
-    return { ...this.own };
   }
 
   /** The absent mains of `cheap` count too, because they must apply the log when they return. */

@@ -1,13 +1,13 @@
 /** The actors of one node in a worker thread: starts and stops them, and tells the supervisor about their events. */
 import { tickMilliseconds, type NodeRole } from "@synod/protocol";
-import { builtInMachines, StoreWithMachines, type KeyValueMachine, type StateMachine } from "@synod/machines/internal";
+import { StoreWithMachines, type KeyValueMachine, type StateMachine } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
 import { DisplacedLog } from "@synod/storage/internal";
 import assert from "node:assert";
 import { performance } from "node:perf_hooks";
 import { newActor, type Actor, type ActorContext } from "./actor.ts";
 import type { MachineModule, RoleRecovery, WorkerMessage, WorkerSettings } from "./control.ts";
-import { importDefinitions } from "./definitions.ts";
+import { importEarlierCode, notImported } from "./earlier-code.ts";
 import { importMachine, keyValueModule } from "./machine-module.ts";
 import { failureCodeOf } from "./passing-failures.ts";
 import type { OpenSignatures, Signing } from "./signing.ts";
@@ -35,6 +35,8 @@ export class NodeActors {
   readonly #latest = new Map<NodeRole, Actor>();
   #context: ActorContext | undefined;
   #isStopped = false;
+  #earlierCode = notImported;
+  #isImporting = false;
   /** The roles that must not take part, as other nodes have found out. */
   readonly #excluded = new Set<NodeRole>();
   #signatures: OpenSignatures | undefined;
@@ -120,18 +122,31 @@ export class NodeActors {
   /** Returns the function that creates the state machine. */
   async #loadMachine(): Promise<() => StateMachine> {
     if (this.#thread.lacksMachine === true) return () => assert.fail("this thread has no state machine");
-    const { machine, machines = [] } = this.#settings;
-    const failed = (message: string): void => this.#notify({ kind: "machine", role: "learner", message });
-    for (const { url } of [machine, ...machines]) if (url !== keyValueModule.url) reportRejectionsOf(url, failed);
+    const { machine } = this.#settings;
+    if (machine.url !== keyValueModule.url) reportRejectionsOf(machine.url, this.#warn);
     const make = await factoryOf(machine);
     if (machine.url !== keyValueModule.url || !this.#thread.protocol.runsMachines) return make;
-    const definitions = [...builtInMachines, ...(await importDefinitions(machines))];
-    this.#thread.facts?.has(definitions);
-    return () => new StoreWithMachines(make() as KeyValueMachine, { ...timeSource, clocksDiffer: failed, earlierCode: definitions });
+    const host = { ...timeSource, clocksDiffer: this.#warn };
+    return () => new StoreWithMachines(make() as KeyValueMachine, { ...host, earlierCode: this.#earlierCode });
   }
 
+  /** The learner has met a command of an earlier release for a machine of the user. It starts again with that code. */
+  async #importEarlierCode(): Promise<void> {
+    if (this.#isImporting) return;
+    this.#isImporting = true;
+    // Its turn must end first.
+    await Promise.resolve();
+    this.#stopRole("learner");
+    this.#earlierCode = await importEarlierCode(this.#settings.machines ?? [], this.#warn);
+    await Promise.all(this.#syncs);
+    if (this.#context === undefined || this.#isStopped || this.#excluded.has("learner")) return;
+    this.#startRole("learner", this.#context);
+  }
+
+  readonly #warn = (message: string): void => this.#notify({ kind: "machine", role: "learner", message });
+
   #contextWith(newMachine: () => StateMachine): ActorContext {
-    const { machine, machines = [] } = this.#settings;
+    const { machine } = this.#settings;
     const isStore = machine.url === keyValueModule.url;
     const notify = this.#notify;
     const trustedNode = trustedNodeOf(process.env["SYNOD_TRUST_NODE"]);
@@ -141,12 +156,13 @@ export class NodeActors {
       pulse: { later: this.#thread.pulse.later, expect: () => this.#expectSync() },
       newMachine,
       timeSource: isStore ? timeSource : undefined,
-      comparing: { intervalMs: isStore && machines.length === 0 ? storeIntervalMs : machineIntervalMs, trustedNode },
+      comparing: { intervalMs: isStore ? storeIntervalMs : machineIntervalMs, trustedNode },
       random: Math.random,
       clock: () => performance.now() / tickMilliseconds,
       signatures: this.#signatures,
       failed: (role, failure) => this.#tellFailure(role, failure),
-      machineFailed: (role, { message }) => notify({ kind: "machine", role, message }),
+      machineFailed: (role, { method, message }) =>
+        method === "import" ? void this.#importEarlierCode() : notify({ kind: "machine", role, message }),
       refused: (role, { message }) => notify({ kind: "refused", role, message }),
       damaged: (role, { message }) => notify({ kind: "damaged", role, message }),
       lacksRoom: (role, { message }) => notify({ kind: "full", role, message }),

@@ -9,7 +9,7 @@ import { connectToOneNode, sizeOf } from "./one-node.ts";
 function open(snapshot?: Iterable<Uint8Array>, startMs = Date.UTC(2030, 0)) {
   const clock = { nowMs: startMs };
   const wallClock = (): number => clock.nowMs;
-  const machine = new StoreWithMachines(newStore(), [], { wallClock, random: () => 0, failed: () => undefined });
+  const machine = new StoreWithMachines(newStore(), { wallClock });
   const node = connectToOneNode(heldTime, machine, undefined, wallClock);
   if (snapshot !== undefined) node.replica.restore(snapshot);
   const client = new KeyValueClient(node.connection);
@@ -81,9 +81,9 @@ test("a new leader ends all keys that are long overdue at once, and sets no time
     Promise.all(Array.from({ length: 10_001 }, (_, key) => node.client.put(`${key}`, "", { ttlMs: 100 }))),
   );
   const elect = (afterMs: number): readonly number[] => {
-    const entry = firstEntryOf(addressOf("proposer", 1), { wallClock: () => clock.nowMs + afterMs, random: () => 0 });
+    const entry = firstEntryOf(addressOf("proposer", 1), { wallClock: () => clock.nowMs + afterMs });
     replica.apply(replica.appliedSlot + 1, entry, () => undefined);
-    return [machine.store.size, machine.contents.now - clock.nowMs];
+    return [machine.store.size, machine.nowMs - clock.nowMs];
   };
   expect(elect(50)).toEqual([10_001, 0]);
   expect(elect(60_000)).toEqual([0, 60_000]);

@@ -45,7 +45,7 @@ export function connectToOneNode(
         apply(
           wallClock === null
             ? undefined
-            : timeEntryFor(message.command, addressOf("proposer", 1), { wallClock, random: () => 0 }),
+            : timeEntryFor(message.command, addressOf("proposer", 1), { wallClock }),
         );
         apply(message.command);
       }

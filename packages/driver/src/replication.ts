@@ -12,14 +12,7 @@ import {
   type ServeDelivery,
   type SnapshotPart,
 } from "@synod/protocol/internal";
-import {
-  encodeHalted,
-  failedMigrationSlot,
-  ReadQueue,
-  ReplicaUnavailable,
-  SnapshotMismatch,
-  type MigratingMachine,
-} from "@synod/machines/internal";
+import { encodeHalted, ReadQueue, ReplicaUnavailable, SnapshotMismatch } from "@synod/machines/internal";
 import type { SnapshotStore, StorageError } from "@synod/storage";
 import { DecodeError } from "@synod/wire";
 import { Comparisons, type Comparing } from "./comparison/comparisons.ts";
@@ -75,7 +68,6 @@ interface Incoming {
 
 export class Replication<Message, Entry> implements Backing<Message, Entry, ReplicaDelivery> {
   readonly #options: ReplicationOptions<Message, Entry>;
-  readonly #machine: MigratingMachine;
   readonly tick: (() => void) | undefined;
   readonly heard: ((message: Message) => void) | undefined;
   readonly #snapshots: OwnSnapshots;
@@ -92,7 +84,6 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
 
   constructor(options: ReplicationOptions<Message, Entry>) {
     this.#options = options;
-    this.#machine = options.replica.machine;
     this.#comparisons = options.comparing && this.#newComparisons(options.comparing);
     this.tick = this.#comparisons === undefined ? options.ticked : this.#tick;
     this.heard = options.heard;
@@ -112,12 +103,11 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
 
   /** Restores the newest snapshot, if there is one, and informs the learner. Returns its slot, or 0. */
   recover(): number {
-    const { learner, replica, act } = this.#options;
+    const { learner, act } = this.#options;
     const newest = this.#snapshots.restore((parts, slot) => this.#restore(parts, slot));
     this.#options.pushes?.(this.#query);
     if (newest === 0) return 0;
     this.#writing.restoredOwn();
-    if (replica.halted !== undefined) this.#writing.machineFailed(replica.halted);
     act((out) => {
       learner.installed(newest, out, this.#membershipBytes);
       // This message may have been lost in the last restart, so the acceptors get it again.
@@ -151,6 +141,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
         if (ahead <= 0 || (ahead > 1 && this.#comparisons !== undefined)) return;
         if (memberships !== undefined) this.#governedBy(memberships);
         replica.apply(slot, memberships === undefined ? value : noOp, this.#respond, this.#postpone);
+        if (replica.halted?.method === "import") return this.#writing.machineFailed(replica.halted);
         applied?.(slot, value);
         if (replica.halted !== undefined) this.#writing.machineFailed(replica.halted);
         this.#writing.applied(value.length, delivery.settled !== false);
@@ -260,21 +251,10 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   readonly #respond = (client: Address, reply: Uint8Array, hasWaited?: boolean): void => {
     if (hasWaited === true) this.#options.learner.woke?.();
     const doubt = this.#comparisons?.doubt;
-    const failedSlot = this.#machine[failedMigrationSlot] ?? 0;
     // The client asks again. If all replicas answered that they have halted, it would give up.
-    if (failedSlot > 0 && doubt === undefined && this.#mayChangeFrom(failedSlot)) return;
+    if (this.#options.replica.halted?.method === "import") return;
     this.#options.send(client, { kind: "Response", reply: doubt === undefined ? reply : encodeHalted(doubt.message) });
   };
-
-  /**
-   * Whether corrected code could still give another state from a slot on, on the other nodes or after a restart. A comparison and
-   * a snapshot prevent both. A replica that cannot write a snapshot does not wait for one, because that could take forever.
-   */
-  #mayChangeFrom(slot: number): boolean {
-    if (this.#comparisons === undefined || this.#options.replica.halted !== undefined) return false;
-    if (this.#writing.failure !== undefined) return false;
-    return slot > this.#comparisons.agreedSlot || (slot > this.#writing.writtenSlot && !this.#writing.lacksRoom);
-  }
 
   #serve({ to, slot, offset }: ServeDelivery): void {
     this.#writing.guard(() => {

@@ -93,8 +93,6 @@ export class SnapshotWriting<Message, Entry> {
   /** The numbers of snapshots that were written, and that did not fit on the disk. */
   taken = 0;
   withoutRoom = 0;
-  /** The slot of the last snapshot that was written since the start. */
-  writtenSlot = 0;
   /** Whether the last snapshot did not fit. */
   lacksRoom = false;
 
@@ -244,7 +242,6 @@ export class SnapshotWriting<Message, Entry> {
     this.#declined = 0;
     this.#nextDeclined = 1;
     this.taken += 1;
-    this.writtenSlot = writing.slot;
     this.lacksRoom = false;
     this.#nextTrial = Infinity;
     this.failure = this.#reportedFailure = undefined;

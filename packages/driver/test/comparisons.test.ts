@@ -28,7 +28,7 @@ function newNode(voters = [1, 2, 3]) {
       fetch: (node) => seen.fetchedFrom.push(node),
     },
   );
-  const blank = { node: 1, slot: 0, digest: 0, fingerprint: 0 };
+  const blank = { node: 1, slot: 0, digest: 0 };
   /** A comparison at a slot. For node 2, node 3 and so on, the list says whether its state equals that of node 1. */
   const compare = (slot: number, ...equal: boolean[]): void =>
     comparisons.applied(slot, [
@@ -154,14 +154,14 @@ test("a late agreement about an earlier slot does not end the doubt about a late
   const { own, comparisons, compare } = newNode();
   compare(6);
   compare(8, false);
-  comparisons.applied(9, [{ step: "digest", node: 2, slot: 6, digest: own, fingerprint: 0 }]);
+  comparisons.applied(9, [{ step: "digest", node: 2, slot: 6, digest: own }]);
   expect(comparisons.doubt?.message).toContain("after slot 8");
 });
 
 test("only the first digest of a node counts, so that a restart cannot make a second majority", () => {
   const { own, comparisons, compare } = newNode();
   compare(6, false);
-  comparisons.applied(7, [{ step: "digest", node: 2, slot: 6, digest: own, fingerprint: 0 }]);
+  comparisons.applied(7, [{ step: "digest", node: 2, slot: 6, digest: own }]);
   expect(comparisons.agreedSlot).toBe(0);
 });
 
@@ -177,7 +177,7 @@ test("a repair continues with new members if the majority has been replaced", ()
 test("a replica that differs and is behind does not make the others write a snapshot each second", () => {
   const { comparisons, seen, compare } = newNode();
   compare(6, false, false);
-  comparisons.applied(7, [{ step: "digest", node: 1, slot: 6, digest: 0, fingerprint: 0 }]);
+  comparisons.applied(7, [{ step: "digest", node: 1, slot: 6, digest: 0 }]);
   seen.isBehind = true;
   for (; seen.nowMs < 5000; seen.nowMs += 1000) comparisons.tick();
   expect(seen.proposals).toBe(3);
@@ -210,7 +210,7 @@ test("a repaired replica asks for one comparison soon, even if its digests are s
   comparisons.installed(9, 10);
   expect(proposalsAfter(1000)).toBe(3);
   compare(12);
-  comparisons.applied(13, [{ step: "digest", node: 1, slot: 12, digest: 0, fingerprint: 0 }]);
+  comparisons.applied(13, [{ step: "digest", node: 1, slot: 12, digest: 0 }]);
   expect([proposalsAfter(1000), proposalsAfter(98_000), proposalsAfter(1000)]).toEqual([0, 0, 3]);
 });
 
@@ -222,7 +222,7 @@ function replayed({ hasReportedFirst }: { readonly hasReportedFirst: boolean }) 
   for (const slot of [2, 4, 6]) {
     replica.commandSlot = slot - 1;
     const nodes = slot === 2 && !hasReportedFirst ? [2, 3] : [1, 2, 3];
-    const report = { slot, digest: slot === 6 ? 1 : 0, fingerprint: 0 };
+    const report = { slot, digest: slot === 6 ? 1 : 0 };
     const digests = nodes.map((node) => ({ ...report, step: "digest" as const, node }));
     comparisons.applied(slot, [{ ...report, step: "compare", node: 2 }, ...digests]);
   }
@@ -265,7 +265,7 @@ test("a replica of the majority remembers the last comparison in which another o
   expect(comparisons.settledSlot).toBe(0);
   compare(6, true);
   compare(8, true, true);
-  comparisons.applied(9, [{ step: "digest", node: 3, slot: 6, digest: 1, fingerprint: 0 }]);
+  comparisons.applied(9, [{ step: "digest", node: 3, slot: 6, digest: 1 }]);
   expect(comparisons.settledSlot).toBe(6);
 });
 

@@ -26,7 +26,7 @@ function newNode(hasWaited = false) {
     },
   });
   const apply = (step: "compare" | "digest", node: number): void => {
-    const value = encodeCheck({ step, node, slot: 1, digest: 1, fingerprint: 0 });
+    const value = encodeCheck({ step, node, slot: 1, digest: 1 });
     replication.deliver({ kind: "chosen", slot: replica.appliedSlot + 1, value });
   };
   return { replication, apply, woke: vi.spyOn(learner, "woke"), ask: () => ask() };

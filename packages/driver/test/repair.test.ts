@@ -80,7 +80,7 @@ function restartedWith(letter: string) {
   earlier.choose(opened(), ...puts("a"));
   let digest = 0;
   for (const part of earlier.replica.machine.snapshot(true)) digest = crc32c(part, 0, part.length, digest);
-  const check = { node: 2, slot: 42, digest, fingerprint: 0 };
+  const check = { node: 2, slot: 42, digest };
   const log = [opened(), ...puts(letter), encodeCheck({ ...check, step: "compare" })];
   log.push(...[1, 2, 3].map((node) => encodeCheck({ ...check, step: "digest", node })));
   return { log, proposed, stage };
@@ -91,7 +91,7 @@ test.each([
   { letter: "b", snapshotSlot: 0 },
 ])("a replay saves its state for another node only if it is the earlier one ($letter)", ({ letter, snapshotSlot }) => {
   const { log, stage } = restartedWith(letter);
-  const asking = encodeCheck({ step: "snapshot", node: 2, slot: 0, digest: 0, fingerprint: 0 });
+  const asking = encodeCheck({ step: "snapshot", node: 2, slot: 0, digest: 0 });
   stage.choose(...log, asking);
   stage.work();
   expect(stage.replication.status()["snapshotSlot"]).toBe(snapshotSlot);

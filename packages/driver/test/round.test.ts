@@ -3,9 +3,9 @@ import { Round } from "../src/comparison/round.ts";
 
 test("a node whose edited code gives another state does not say that it differs from itself", () => {
   const round = new Round(7, 1, [1, 2, 3]);
-  round.reports.set(1, { digest: 10, fingerprint: 1 });
-  round.reports.set(2, { digest: 20, fingerprint: 1 });
-  round.own = { digest: 30, fingerprint: 2 };
+  round.reports.set(1, 10);
+  round.reports.set(2, 20);
+  round.own = 30;
   expect(round.verdict).toMatchObject({
     kind: "undecided",
     why: expect.stringContaining("node 1 has another state than its own earlier process and node 2, and no majority"),
@@ -18,7 +18,7 @@ test.each([
   { voters: [1, 2, 4], digests: [10, 20, 20], kind: "undecided" },
 ])("only more than half of the members $voters decide about $digests", ({ voters, digests, kind }) => {
   const round = new Round(7, 1, voters);
-  for (const [at, digest] of digests.entries()) round.reports.set(at + 1, { digest, fingerprint: 1 });
+  for (const [at, digest] of digests.entries()) round.reports.set(at + 1, digest);
   round.own = round.reports.get(1);
   expect(round.verdict?.kind).toBe(kind);
 });

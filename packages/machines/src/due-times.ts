@@ -18,10 +18,7 @@ export class DueTimes {
   }
 
   /** @param logMs the time in the log */
-  *due(
-    deadlines: KeyValueMachine["deadlines"],
-    logMs: number,
-  ): Generator<DueCommand, undefined> {
+  *due(deadlines: KeyValueMachine["deadlines"], logMs: number): Generator<DueCommand, undefined> {
     const source = this.#source;
     const clockMs = source.wallClock();
     // Many keys take several commands, so the name changes with their number.

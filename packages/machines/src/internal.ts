@@ -5,7 +5,13 @@ export * from "@synod/store/internal";
 export { encodeJson, readJson } from "./json-text.ts";
 export { decodeState, encodeState } from "./state.ts";
 export { withoutSessions } from "./backup.ts";
-export { backupRecord, maxEpochs, type BackupPlace, type BackupRecord, type BackupReport } from "./records/backup-record.ts";
+export {
+  backupRecord,
+  maxEpochs,
+  type BackupPlace,
+  type BackupRecord,
+  type BackupReport,
+} from "./records/backup-record.ts";
 export { builtInMachines } from "./built-in.ts";
 export * from "./defined/calls.ts";
 export type { ErrorClasses } from "./defined/definition.ts";
@@ -13,6 +19,7 @@ export { firstEntryOf, timeEntryFor, timeKind, writeTime, type TimeSource } from
 export { inProgramOnly, setDefinitionLoader, variantOf, type DefinitionLoader } from "./defined/registry.ts";
 export { StoreWithMachines, type MachinesHost } from "./store-with-machines.ts";
 export { readValue as readPlainData, writeValue as writePlainData } from "./data/value-bytes.ts";
+export type { EarlierCodeOf } from "./migrations/earlier-code.ts";
 export { peerNames, type AnnouncedMember, type OfCluster } from "./records/peer-names.ts";
 export { markAsOf, markOf, revisionTimes, type TimeMark } from "./records/revision-times.ts";
 export { maxRevokedKeys, readRevokedKeys, revokedKeys, type RevokedKey } from "./records/revoked-keys.ts";

@@ -46,7 +46,10 @@ export function writeState(state: State, store: IterableIterator<Uint8Array>): I
 }
 
 /** `store` is the rest of the snapshot. @throws DecodeError */
-export function readState(parts: Iterable<Uint8Array>): { readonly state: State; readonly store: Iterable<Uint8Array> } {
+export function readState(parts: Iterable<Uint8Array>): {
+  readonly state: State;
+  readonly store: Iterable<Uint8Array>;
+} {
   const reader = new PartsReader(parts);
   const first = reader.raw(4, "snapshot start");
   if (new PartsReader([first]).u32("mark") !== mark)

@@ -11,7 +11,7 @@ import type { ByteReader, ByteWriter } from "@synod/wire";
 import { DueTimes } from "./due-times.ts";
 import { Journals } from "./journal/journals.ts";
 import { timeKind, type TimeSource } from "./log-time.ts";
-import type { EarlierCode } from "./migrations/earlier-code.ts";
+import type { EarlierCodeOf } from "./migrations/earlier-code.ts";
 import { EarlierMachines } from "./migrations/earlier-machines.ts";
 import { convertKind, earlierKind } from "./migrations/kinds.ts";
 import { backupRecord, dueBackupReport, type BackupRecord, type BackupReport } from "./records/backup-record.ts";
@@ -24,7 +24,7 @@ export interface MachinesHost extends TimeSource {
   /** Gets warnings about the clocks of the nodes. */
   readonly clocksDiffer?: (message: string) => void;
   /** The user's machines. Only the replay of their commands in the log of an earlier release needs them. */
-  readonly earlierCode?: readonly EarlierCode[];
+  readonly earlierCode?: EarlierCodeOf;
 }
 
 /** For programs that only read or convert a snapshot. */
@@ -190,7 +190,7 @@ export class StoreWithMachines implements StateMachine {
 
   #earlier(): EarlierMachines {
     if (!(this.#state instanceof EarlierMachines)) throw new RefusalError(earlierClient);
-    this.#state.code = this.#host.earlierCode ?? [];
+    this.#state.codeOf = this.#host.earlierCode;
     return this.#state;
   }
 }

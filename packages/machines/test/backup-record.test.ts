@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { dueBackupReport, type BackupPlace } from "../src/backup-record.ts";
+import { dueBackupReport, type BackupPlace } from "../src/records/backup-record.ts";
 
 const place: BackupPlace = { target: "/old", archive: "cluster", isEncrypted: false, head: 7 };
 const record = { place, epochs: [{ id: "a", firstSlot: 1 }] };

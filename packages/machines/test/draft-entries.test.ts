@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { Entries } from "../src/defined/drafts/entries.ts";
+import { Entries } from "../src/migrations/drafts/entries.ts";
 
 function draftOf(keys: readonly unknown[]) {
   const model = new Map(keys.map((key) => [key, 0]));

@@ -1,21 +1,12 @@
 import { newStore, encodePut } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
-import { builtInMachines, firstBuiltInMachines } from "../src/built-in.ts";
-import { StoreWithMachines } from "../src/defined/store-with-machines.ts";
-import { Versions } from "../src/defined/versions.ts";
-import { markAsOf, markOf, maxMarks, revisionTimes, type TimeMark } from "../src/revision-times.ts";
-
-const [newFacts, oldFacts] = [new Versions(builtInMachines).facts, new Versions(firstBuiltInMachines).facts];
+import { StoreWithMachines } from "../src/store-with-machines.ts";
+import { markAsOf, markOf, maxMarks, revisionTimes, type TimeMark } from "../src/records/revision-times.ts";
 
 class Leader {
   nowMs = 1000;
-  members = [newFacts];
-  readonly machine = new StoreWithMachines(newStore(), builtInMachines, {
-    wallClock: () => this.nowMs,
-    random: () => 0,
-    failed: (message) => expect.fail(message),
-  });
+  readonly machine = new StoreWithMachines(newStore(), { wallClock: () => this.nowMs });
   #slot = 0;
 
   apply(write: (command: ByteWriter) => void): void {
@@ -30,7 +21,7 @@ class Leader {
 
   /** Applies everything that is due, and returns how much that was. */
   runDue(): number {
-    const due = [...this.machine.due({ nowMs: 0, members: this.members })];
+    const due = [...this.machine.due()];
     for (const { write } of due) this.apply(write);
     return due.length === 0 ? 0 : due.length + this.runDue();
   }
@@ -52,17 +43,6 @@ test("a mark follows writes, nothing is due without writes, and a snapshot keeps
     { revision: 3, atMs: 2001 },
   ]);
   expect(restarted.runDue()).toBe(0);
-});
-
-test("times begin only when all members have them", () => {
-  const leader = new Leader();
-  leader.members = [newFacts, oldFacts];
-  leader.put();
-  leader.runDue();
-  expect(leader.machine.marks).toBeUndefined();
-  leader.members = [newFacts, newFacts];
-  leader.runDue();
-  expect(leader.machine.marks).toEqual([{ revision: 2, atMs: 1001 }]);
 });
 
 test("a late mark changes nothing, and marks end with the history", () => {

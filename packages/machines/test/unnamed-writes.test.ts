@@ -2,7 +2,7 @@ import { unnamedWritesOf } from "@synod/replica/internal";
 import { encodeTransaction, newStore, type Operation } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
-import { StoreWithMachines } from "../src/defined/store-with-machines.ts";
+import { StoreWithMachines } from "../src/store-with-machines.ts";
 
 test("the state machine of a cluster names the keys of a deleted range, so that other long polls keep waiting", () => {
   const machine = new StoreWithMachines(newStore());

@@ -1,6 +1,6 @@
 import { ChangeRefused, Overloaded, type RemoteCluster } from "@synod/client";
 import type { MemberView } from "@synod/etcd";
-import { peerNames } from "@synod/machines/internal";
+import { peerNames, type RecordCall } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { AnnouncedMembers } from "../src/etcd/announced-members.ts";
 
@@ -17,9 +17,10 @@ function membersWith(
   failingCalls: object = {},
 ): AnnouncedMembers {
   const state = peerNames.initial();
-  const calls = Object.entries({ ...peerNames.commands, ...peerNames.queries });
-  const log = Object.fromEntries(calls.map(([name, call]) => [name, async (input: never) => call(state, input)]));
-  const cluster = { clientOf: () => ({ ...log, ...failingCalls }), add, remove } as unknown as RemoteCluster;
+  const calls = { ...peerNames.commands, ...peerNames.queries };
+  const call = async ({ name, input }: RecordCall) =>
+    (Reflect.get(failingCalls, name) ?? Reflect.get(calls, name).bind(undefined, state))(input);
+  const cluster = { machineClient: () => ({ command: call, query: call }), add, remove } as unknown as RemoteCluster;
   const first = nodes.map((id) => ({ id, nodes: [id], peerUrls: urlsOf(id), needsPromotion: id === 3 }));
   const report = () => ({ status: { membership: 0, members: voters.join(), delivered: 1 } });
   const status = async () => ({ roles: nodes.map((node) => ({ node, running: true, report: report() })) });

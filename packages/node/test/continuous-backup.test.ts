@@ -92,7 +92,7 @@ test("a restore gets no file of a writer that has lost a race", async () => {
   expect((await archive.catalog()).logs.map(({ link }) => link?.id)).toEqual(["a", "c", "d"]);
 });
 
-const newReplica = () => new Replica({ machine: new StoreWithMachines(newStore(), builtInMachines), node: 1 });
+const newReplica = () => new Replica({ machine: new StoreWithMachines(newStore()), node: 1 });
 
 /**
  * A backup with one put in each slot, and one file for each. Resolves with a function that restores it, and gives its last slot.
@@ -175,7 +175,7 @@ test("files that are removed as old during a check are no problem, and other mis
 test("a backup is compared with the newest digest, also if a node has reported an older one later", async () => {
   const archive = new Archive(new FolderTarget(newFolder()), cluster, []);
   const log = new LogTail(2 ** 20);
-  const check = { step: "compare", node: 1, slot: 0, digest: 0, fingerprint: 0 } as const;
+  const check = { step: "compare", node: 1, slot: 0, digest: 0 } as const;
   const digest = (node: number, slot: number) => ({ ...check, step: "digest", node, slot, digest: 10 * slot }) as const;
   for (const [at, each] of [check, check, digest(1, 2), digest(2, 2), digest(3, 1)].entries())
     log.add(at + 1, encodeCheck(each), 0, 1);

@@ -96,7 +96,7 @@ test("a value that was learned as chosen wins against a vote with a higher ballo
 });
 
 test("a state that differs from the recorded digests is reported, unless a gap explains that", async () => {
-  const check = { step: "compare", node: 2, slot: 0, digest: 0, fingerprint: 0 } as const;
+  const check = { step: "compare", node: 2, slot: 0, digest: 0 } as const;
   const later = [check, { ...check, step: "digest", slot: 3, digest: 1 } as const].map((each, at) => ({
     ...accept(3 + at, 1, "", 2 + at),
     value: encodeCheck(each),

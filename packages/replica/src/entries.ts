@@ -8,7 +8,7 @@
  *     read       ... | a query: where reads go through the log
  *     close      ... | session integer
  *     due        ... | count u32 | commands        of no session: a replica has them chosen, and nobody is answered
- *     check      ... | step u8 | slot integer | digest u32 | fingerprint u32        replicas compare their states
+ *     check      ... | step u8 | slot integer | digest u32 | unused u32        replicas compare their states
  *
  *     query      sequence integer | count u32 | queries            where a leader confirms reads, it is no entry
  *
@@ -94,32 +94,31 @@ export interface Check {
   readonly step: (typeof checkSteps)[number];
   readonly node: number;
   /**
-   * For `digest`: the slot of the `compare`, and checksums of the state and of the code. Otherwise 0, except that a `compare`
+   * For `digest`: the slot of the `compare`, and the checksum of the state. Otherwise 0, except that a `compare`
    * may have a nonce as its digest.
    */
   readonly slot: number;
   readonly digest: number;
-  readonly fingerprint: number;
 }
 
 const checkBytes = entryStartBytes + 17;
 
 /** Releases that do not know this entry skip it. */
-export function encodeCheck({ step, node, slot, digest, fingerprint }: Check): Uint8Array {
+export function encodeCheck({ step, node, slot, digest }: Check): Uint8Array {
   const entry = new Uint8Array(checkBytes);
   const numbers = beginEntry(entry, entryKind.check, { client: addressOf("learner", node), replyTo: 0 });
   numbers.setUint8(entryStartBytes, checkSteps.indexOf(step));
   setIntegerAt(numbers, entryStartBytes + 1, slot);
   numbers.setUint32(entryStartBytes + 9, digest, true);
-  numbers.setUint32(entryStartBytes + 13, fingerprint, true);
   return entry;
 }
 
 function readCheck(entry: ByteReader, sender: Address): Check {
   const step = checkSteps[entry.u8("step")];
   if (step === undefined) throw new DecodeError("step", entry.offset - 1, `a number below ${checkSteps.length}`);
-  const [slot, digest, fingerprint] = [entry.integer("slot"), entry.u32("digest"), entry.u32("fingerprint")];
-  return { step, node: nodeOf(sender), slot, digest, fingerprint };
+  const [slot, digest] = [entry.integer("slot"), entry.u32("digest")];
+  entry.skip(4, "unused");
+  return { step, node: nodeOf(sender), slot, digest };
 }
 
 /** Whether a client may send this entry. The others come from replicas. */

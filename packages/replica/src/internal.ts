@@ -20,6 +20,5 @@ export * from "./utf8.ts";
 export { WaitingReads } from "./waiting-reads.ts";
 export { commandsOf, headersOf } from "./entries.ts";
 export { LogTail, recordsOf, type LogPoint, type LogRecords } from "./log-tail.ts";
-export { failedMigrationSlot, type MigratingMachine } from "./failed-migration.ts";
 export { unnamedWrites, unnamedWritesOf } from "./touches.ts";
 export { ReplicaUnavailable } from "./replica-unavailable.ts";

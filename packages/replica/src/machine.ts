@@ -76,11 +76,7 @@ export interface StateMachine {
    * @internal
    */
   takeReplies?(): readonly RanRequest[];
-  /** A checksum of the machine's code. If replicas differ, it tells whether their code is the likely cause. */
-  readonly fingerprint?: number;
-  /** Set if the machine cannot run the state that it has restored. The replica halts. */
-  readonly failure?: MachineError | undefined;
-  /** Grows when a command replaces the machine's code. A comparison and a snapshot follow, so that a restart does not need the old code. */
+  /** Grows when a command converts the state. A comparison and a snapshot follow, so that a restart does not need the earlier code. */
   readonly migrations?: number;
 }
 
@@ -153,7 +149,8 @@ const remedies = {
   snapshot:
     "the node continues without snapshots, so its log grows; use only plain data in the state, and start the node again: it restores the state from the log",
   due: "this replica has halted; correct that method, and start the node again",
-  code: "this replica has halted; start the node with that version, as the machine itself or as its option previous",
+  code: "this needs the code of the machine as it was before the upgrade of Synod, once, until the state is converted",
+  import: "this replica starts again with its code",
   comparison: "this replica does not answer meanwhile",
 };
 
@@ -168,11 +165,9 @@ export class MachineError extends Error {
 
   /** @param culprit the part of the machine that has failed, if its author does not know it by the name of the method */
   constructor(machine: string, method: MachineError["method"], cause: unknown, culprit: string = method) {
-    const subject = { code: `the machine ${machine} cannot run`, comparison: "replicas differ" };
-    const what =
-      method === "code" || method === "comparison"
-        ? subject[method]
-        : `${culprit} of the state machine ${machine} failed`;
+    const lacking = `the machine ${machine} cannot run`;
+    const subjects: Partial<typeof remedies> = { code: lacking, import: lacking, comparison: "replicas differ" };
+    const what = subjects[method] ?? `${culprit} of the state machine ${machine} failed`;
     super(`${what}: ${messageOf(cause)}; ${remedies[method]}`, { cause });
     this.method = method;
     this.code = method === "code" ? "lacks-code" : method === "comparison" ? "different" : "machine";

@@ -225,7 +225,7 @@ export class Replica {
     this.#sessions = sessions;
     this.#appliedSlot = slot;
     this.commandSlot = slot;
-    this.#halted = this.#machine.failure;
+    this.#halted = undefined;
     this.#recent.restart(slot);
     this.#reads.restart();
   }

@@ -8,7 +8,7 @@ const slowSyncMs = 50;
 const minSyncs = 10;
 
 function remedyOfStop(code: string | undefined, isPeer: boolean): string {
-  if (code === "lacks-code") return "Start it with the code of that version of the machine.";
+  if (code === "lacks-code") return "Start it once with the code that the machine had before the upgrade of Synod.";
   if (code === "machine")
     return 'Keep its data, and correct the code of the machine. For a command, follow "A command has halted the replicas" in docs/drills.md.';
   if (code === "EACCES")

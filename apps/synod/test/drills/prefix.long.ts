@@ -1,3 +1,4 @@
+import { recordOf } from "@synod/client/internal";
 import { revisionTimes } from "@synod/machines/internal";
 import { expect, test, vi } from "vitest";
 import { all, Drill, patiently } from "./drill.ts";
@@ -29,7 +30,7 @@ test(
 
     // Writes from before the cluster's first recorded time have none.
     await vi.waitUntil(
-      async () => (await load.cluster.clientOf(revisionTimes).marks(undefined, patient)).length,
+      async () => (await recordOf(load.cluster, revisionTimes).marks(undefined, patient)).length,
       patiently,
     );
     // More keys than fit into one transaction.

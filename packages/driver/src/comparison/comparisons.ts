@@ -133,8 +133,8 @@ export class Comparisons {
 
   /** The slot that was just applied contains these steps. */
   applied(slot: number, checks: readonly Check[]): void {
-    for (const { step, node, slot: compared, ...report } of checks) {
-      if (step === "compare" && node === this.#options.node && report.digest === this.#nonce) this.#nonce = 0;
+    for (const { step, node, slot: compared, digest } of checks) {
+      if (step === "compare" && node === this.#options.node && digest === this.#nonce) this.#nonce = 0;
       if (step === "compare" && this.#nonce === 0) this.#compare(slot);
       else if (step === "snapshot" && node !== this.#options.node) this.#snapshots.write();
       else if (step === "snapshot" && this.#repair !== undefined) this.#repair.slot ??= slot;
@@ -142,7 +142,7 @@ export class Comparisons {
       const round =
         step === "digest" ? [...this.#rounds, this.#postponed].find((each) => each?.slot === compared) : undefined;
       if (round === undefined || round.reports.has(node)) continue;
-      round.reports.set(node, report);
+      round.reports.set(node, digest);
       this.#judge(round);
     }
   }
@@ -153,7 +153,7 @@ export class Comparisons {
       this.#alarmAt = Infinity;
       this.#snapshots.failed(this.doubt);
     }
-    // The others may have a snapshot that needs only the code that this node has.
+    // The others may have a snapshot after their conversion, which needs no code.
     if (this.#replica.halted?.method === "code") this.#repair ??= newRepair([]);
     if (this.#repair !== undefined) return this.#continueRepair(this.#repair, now);
     if (this.#replica.halted !== undefined) return;
@@ -235,12 +235,11 @@ export class Comparisons {
     const { machine } = this.#replica;
     this.#postponed = undefined;
     this.#rounds = [...this.#rounds.slice(1 - keptRounds), round];
-    const { fingerprint = 0, migrations = 0 } = machine;
-    round.migrations = migrations;
+    round.migrations = machine.migrations ?? 0;
     this.#digests.begin(
       (digest) => {
         const { awaitsReplay } = round;
-        round.own = { digest, fingerprint };
+        round.own = digest;
         this.#judge(round);
         if (awaitsReplay) this.#snapshots.writeIfDue();
       },
@@ -279,7 +278,7 @@ export class Comparisons {
     if (round?.own === undefined || round.reports.has(this.#options.node)) return;
     if (now < (round.sentAt ?? -Infinity) + againMs) return;
     round.sentAt = now;
-    this.#propose({ step: "digest", slot: round.slot, ...round.own }, this.#snapshots.voters());
+    this.#propose({ step: "digest", slot: round.slot, digest: round.own }, this.#snapshots.voters());
   }
 
   #proposeWhenDue(now: number): void {
@@ -307,7 +306,7 @@ export class Comparisons {
   }
 
   /**
-   * A replica whose migration has failed answers no client until a comparison, so one is due at once. Busy replicas miss it, so it is
+   * The snapshot after a migration waits for a comparison, so one is due at once. Busy replicas miss it, so it is
    * repeated after twice the time until it confirms the migration.
    */
   #isDueForMigration(now: number): boolean {
@@ -346,7 +345,7 @@ export class Comparisons {
 
   #propose(check: Partial<Check> & Pick<Check, "step">, nodes: readonly number[]): void {
     const { node, propose } = this.#options;
-    const entry = encodeCheck({ node, slot: 0, digest: 0, fingerprint: 0, ...check });
+    const entry = encodeCheck({ node, slot: 0, digest: 0, ...check });
     for (const each of nodes) propose(each, entry);
   }
 

@@ -1,17 +1,14 @@
 /** One comparison: the digests that the replicas have reported for a slot, and what follows from them for this replica. */
 
-export interface Report {
-  readonly digest: number;
-  /** A checksum of the replica's code. */
-  readonly fingerprint: number;
-}
-
 export type Verdict =
   | { readonly kind: "agrees" }
   /** A majority has another state. These other nodes have it. */
   | { readonly kind: "differs"; readonly why: string; readonly sources: readonly number[] }
   /** The digests differ, and no majority of them is equal yet. */
   | { readonly kind: "undecided"; readonly why: string };
+
+const cause =
+  "memory is faulty, or code that replicas run was changed or is not deterministic: a state machine in place of the store, or a machine in the log of an earlier release";
 
 export function whyWaitingFor(trustedNode: number): string {
   return `SYNOD_TRUST_NODE is ${trustedNode}, and this node waits for that node's checksum; start that node with the same variable, or trust another one if it cannot catch up`;
@@ -22,10 +19,10 @@ export class Round {
   readonly #node: number;
   readonly #voters: readonly number[];
   readonly #trustedNode: number | undefined;
-  /** The first report of each node in the log. After a restart, the one of this node is from the earlier process. */
-  readonly reports = new Map<number, Report>();
+  /** The first digest of each node in the log. After a restart, the one of this node is from the earlier process. */
+  readonly reports = new Map<number, number>();
   /** What this process has computed. */
-  own: Report | undefined;
+  own: number | undefined;
   /** How many migrations the machine had run when its digest began. */
   migrations = 0;
   /** When this process last sent its report; undefined if it has not. */
@@ -41,7 +38,7 @@ export class Round {
 
   /** Whether any replica has reported another state than this process has. */
   get isDisputed(): boolean {
-    return [...this.reports.values()].some(({ digest }) => digest !== this.own?.digest);
+    return [...this.reports.values()].some((digest) => digest !== this.own);
   }
 
   /** Whether an earlier process of this node has reported a digest, and this one has none yet. */
@@ -59,16 +56,13 @@ export class Round {
       return { kind: "undecided", why: `SYNOD_TRUST_NODE is ${trusted}, but the nodes with a replica are ${nodes}` };
     }
     const votes = [...new Map([[this.#node, own], ...this.reports])].filter(([node]) => this.#voters.includes(node));
-    const sharing = (digest: number): typeof votes => votes.filter(([, vote]) => vote.digest === digest);
+    const sharing = (digest: number): typeof votes => votes.filter(([, vote]) => vote === digest);
     const decides = (same: typeof votes): boolean =>
       trusted === undefined ? 2 * same.length > this.#voters.length : same.some(([node]) => node === trusted);
-    const majority = votes.map(([, { digest }]) => sharing(digest)).find(decides);
-    const others = (majority ?? votes).filter(([, { digest }]) => digest !== own.digest);
+    const majority = votes.map(([, digest]) => sharing(digest)).find(decides);
+    const others = (majority ?? votes).filter(([, digest]) => digest !== own);
     if (others.length === 0) return majority && { kind: "agrees" };
     if (majority === undefined && trusted !== undefined) return { kind: "undecided", why: whyWaitingFor(trusted) };
-    const cause = others.some(([, { fingerprint }]) => fingerprint !== own.fingerprint)
-      ? "the code of a machine was changed without a new version: restore it, and make the change in a new version"
-      : "a command is not deterministic, as with Date.now() or Math.random(), it depends on the time zone or the version of Node, code that it calls was changed, or memory is faulty";
     const place = `after slot ${this.slot}, node ${this.#node} has another state than`;
     const nodes = others.map(([node]) => node);
     if (majority === undefined) {

@@ -14,6 +14,9 @@ export interface EarlierCode {
   readonly migrate?: ((state: never) => unknown) | undefined;
 }
 
+/** Returns the newest version of a machine of the user, if it has one with this name. */
+export type EarlierCodeOf = (machine: string) => EarlierCode | undefined;
+
 export interface CommandContext<CommandName extends string = string> {
   readonly now: number;
   readonly random: () => number;

@@ -12,7 +12,7 @@ import { backupRecord } from "../records/backup-record.ts";
 import { recordDefinitions, Records } from "../records/records.ts";
 import { revisionTimes, type TimeMark } from "../records/revision-times.ts";
 import { Change } from "./change.ts";
-import type { EarlierCode } from "./earlier-code.ts";
+import type { EarlierCode, EarlierCodeOf } from "./earlier-code.ts";
 import { EarlierTime } from "./earlier-time.ts";
 import { queues } from "./jobs/queues.ts";
 import { schedules } from "./jobs/schedules.ts";
@@ -31,8 +31,8 @@ const builtIn: readonly EarlierCode[] = [
 ];
 
 export class EarlierMachines {
-  /** The newest version of each machine of the user. Only the commands, timers and activations of such a machine need it. */
-  code: readonly EarlierCode[] = [];
+  /** Only the commands, timers and activations of a machine of the user need it. */
+  codeOf: EarlierCodeOf | undefined;
   #time = new EarlierTime();
   readonly #states = new Map<string, MachineState>();
 
@@ -147,7 +147,7 @@ export class EarlierMachines {
   }
 
   #find(name: string, version: number): EarlierCode {
-    let code = builtIn.find((each) => each.name === name) ?? this.code.find((each) => each.name === name);
+    let code = builtIn.find((each) => each.name === name) ?? this.codeOf?.(name);
     while (code !== undefined && code.version !== version) code = code.previous;
     if (code !== undefined) return code;
     throw new MachineError(name, "code", `the log of an earlier release has commands for its version ${version}`);

@@ -2,7 +2,7 @@
  * Rebuilds a state outside a node: restores a snapshot, applies the values after it as a learner would, and compares the result
  * with a recorded digest. A recovery gives it the files of survivors, and a restore those of a continuous backup.
  */
-import { importDefinitions, importMachine, keyValueModule, reportRejectionsOf } from "@synod/actors/internal";
+import { importEarlierCode, importMachine, keyValueModule, reportRejectionsOf } from "@synod/actors/internal";
 import type { MachineModule } from "@synod/actors/internal";
 import { splitMemberships } from "@synod/driver/internal";
 import { Replica, StoreWithMachines } from "@synod/machines/internal";
@@ -13,6 +13,7 @@ import { compare, type Comparison, type Recorded } from "./recorded-digests.ts";
 
 /** The user's code that the nodes ran, as in their configuration. */
 export interface MachineCode {
+  /** Only the commands in a log of an earlier release need these. */
   readonly machines?: readonly string[] | undefined;
   readonly machine?: MachineModule | undefined;
 }
@@ -30,15 +31,15 @@ export class Replayer {
     this.store = machine instanceof ReplayedStore ? machine : undefined;
   }
 
-  /** Rejects if the code cannot be loaded. */
+  /** Rejects if the code of `machine` cannot be loaded. */
   static async load({ machine = keyValueModule, machines = [] }: MachineCode): Promise<Replayer> {
     const isStore = machine.url === keyValueModule.url;
-    for (const url of isStore ? machines : [machine.url]) reportRejectionsOf(url);
+    if (!isStore) reportRejectionsOf(machine.url);
     const make = (await importMachine(machine))[machine.factory];
     if (typeof make !== "function") throw new TypeError(`${machine.url} exports no function named ${machine.factory}`);
     if (!isStore) return new Replayer(make());
-    const definitions = await importDefinitions(machines.map((url) => ({ url })));
-    return new Replayer(new ReplayedStore(make() as KeyValueMachine, { wallClock: () => 0, earlierCode: definitions }));
+    const earlierCode = await importEarlierCode(machines.map((url) => ({ url })));
+    return new Replayer(new ReplayedStore(make() as KeyValueMachine, { wallClock: () => 0, earlierCode }));
   }
 
   /** Undefined for a machine in place of the store, and for the store of an earlier release. */
@@ -53,21 +54,17 @@ export class Replayer {
     return memberships;
   }
 
-  /** Sets the digests for `comparison`; undefined for none. @throws ReplayHalted if the snapshot needs other code */
+  /** Sets the digests for `comparison`; undefined for none. */
   compareWith(recorded: Recorded | undefined): void {
     this.#recorded = recorded;
-    this.#check();
+    this.comparison ??= compare(this.replica, recorded);
   }
 
   /** @throws ReplayHalted */
   apply(slot: number, value: Uint8Array): void {
     this.replica.apply(slot, isMembershipValue(value) ? noOp : value, () => undefined);
-    this.#check();
-  }
-
-  #check(): void {
-    const { halted, appliedSlot } = this.replica;
-    if (halted !== undefined) throw new ReplayHalted(appliedSlot, halted);
+    const { halted } = this.replica;
+    if (halted !== undefined) throw new ReplayHalted(slot, halted);
     this.comparison ??= compare(this.replica, this.#recorded);
   }
 }
@@ -83,8 +80,7 @@ export class ReplayHalted extends Error {
 }
 
 function adviceFor({ method, message }: MachineError): string {
-  if (method === "code")
-    return "; name the modules of the nodes with --machines or --machine-module, as they were at that time";
+  if (method === "code") return "; name its modules with --machines";
   if (!message.includes("Maximum call stack size exceeded")) return "";
   // A node's thread has 4 MB of stack. The main thread has only 1 MB, and a running program cannot raise that. Systems give it 8 MB.
   return `; if the nodes have run that command, keep the code, and give this program more stack: node --stack-size=7000 ${process.argv[1]} ...`;

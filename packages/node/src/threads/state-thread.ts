@@ -94,7 +94,7 @@ obeyParent<StateControl>({
     facts.others = view.facts;
     local.view = view;
     if (view.start !== starts.latest) starts.reload();
-    return { learner: thread.statusOf("learner"), greeting: facts.greeting, revoked: reconcileRevoked(view.revoked) };
+    return { learner: thread.statusOf("learner"), greeting: facts.own, revoked: reconcileRevoked(view.revoked) };
   },
   endRound: (...round) => agreement.endRound(...round),
   report: () => thread.report(),

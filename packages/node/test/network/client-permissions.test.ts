@@ -1,15 +1,15 @@
 import {
-  encodeActivate,
   encodeCheck,
   encodeMachineCommand,
   encodePut,
   encodeRead,
-  encodeTime,
+  encodeRecordCommand,
   peerNames,
   QueryWriter,
   RequestWriter,
   revisionTimes,
   revokedKeys,
+  writeTime,
 } from "@synod/machines/internal";
 import { addressOf } from "@synod/protocol";
 import { encodeAccounts, encodeSetQuota, encodeStatus, storeMachine } from "@synod/store/internal";
@@ -44,7 +44,9 @@ function queryOf(write: Write): Uint8Array {
 const inLog = (write: Write): ClientMessage => ({ kind: "Request", command: encodeRead(sender, queryOf(write)) });
 const commandFor = (machine: string): ClientMessage =>
   requestOf((command) => encodeMachineCommand(command, { machine, name: "add", input: [] }));
-const check = encodeCheck({ step: "compare", node: 1, slot: 0, digest: 0, fingerprint: 0 });
+const recordCommand = (record: string): ClientMessage =>
+  requestOf((command) => encodeRecordCommand(command, { record, name: "add", input: [] }));
+const check = encodeCheck({ step: "compare", node: 1, slot: 0, digest: 0 });
 
 test.each<[what: string, allowed: string, message: ClientMessage]>([
   ["a read", "read write administer", { kind: "Read", query: queryOf(encodeStatus) }],
@@ -59,11 +61,10 @@ test.each<[what: string, allowed: string, message: ClientMessage]>([
   ["a new quota", "administer", requestOf((command) => encodeSetQuota(command, 1, true))],
   ["a read of the accounts", "administer", { kind: "Read", query: queryOf(accounts) }],
   ["a read of the accounts through the log", "administer", inLog(accounts)],
-  ["a command for the revoked keys", "administer", commandFor(revokedKeys.name)],
-  ["a command for the names of peers", "administer", commandFor(peerNames.name)],
-  ["a command for the times of revisions", "administer", commandFor(revisionTimes.name)],
-  ["the time of the log", "nobody", requestOf((command) => encodeTime(command, 1, 1))],
-  ["the upgrade of a machine", "nobody", requestOf((command) => encodeActivate(command, "counter", 1, 2))],
+  ["a command for the revoked keys", "administer", recordCommand(revokedKeys.name)],
+  ["a command for the names of peers", "administer", recordCommand(peerNames.name)],
+  ["a command for the times of revisions", "administer", recordCommand(revisionTimes.name)],
+  ["the time of the log", "nobody", requestOf((command) => writeTime(command, { wallClock: () => 1 }))],
   ["a comparison of replicas", "nobody", { kind: "Request", command: check }],
   ["a message of a role", "nobody", { kind: "Accept" }],
 ])("%s is accepted from: %s", (_, allowed, message) => {

@@ -70,14 +70,6 @@ export class WatchedMachine implements StateMachine {
     return this.#machine.format;
   }
 
-  get fingerprint(): number {
-    return this.#machine.fingerprint ?? 0;
-  }
-
-  get failure(): StateMachine["failure"] {
-    return this.#machine.failure;
-  }
-
   get migrations(): number {
     return this.#machine.migrations ?? 0;
   }

@@ -42,7 +42,11 @@ export const schedules = {
       if (old !== undefined) cancel(old.timer);
       state.set(name, { rule, stage: "unplanned", at: now, timer: 0 });
     },
-    plan(state: Schedules, { name, rule, at, nextAt }: Named & Omit<ScheduleStatus, "stage"> & { nextAt: number }, context: Context): void {
+    plan(
+      state: Schedules,
+      { name, rule, at, nextAt }: Named & Omit<ScheduleStatus, "stage"> & { nextAt: number },
+      context: Context,
+    ): void {
       const schedule = state.get(name);
       if (schedule?.stage !== "unplanned" || schedule.rule !== rule || schedule.at !== at) return;
       requireWhole("nextAt", nextAt, at + 1, Number.MAX_SAFE_INTEGER);

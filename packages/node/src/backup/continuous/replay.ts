@@ -191,7 +191,7 @@ class LogFiles {
     if (store !== undefined) store.lastRevision = revision ?? Infinity;
     else if (revision !== undefined)
       throw new BackupError(`${replica.machine.name} has no revisions; restore as of a time`);
-    unlessHalted(() => this.#replayer.compareWith(recorded));
+    this.#replayer.compareWith(recorded);
     if (!(await this.#applyLogs())) await this.#requireEnd();
     const point = this.#point;
     if (revision === undefined || point.revision <= revision) return point;
@@ -271,12 +271,12 @@ class LogFiles {
 }
 
 /** @param lastGood the point before the step, which an operator can restore if a command has failed */
-function unlessHalted(step: () => void, lastGood?: LogPoint): void {
+function unlessHalted(step: () => void, lastGood: LogPoint): void {
   try {
     step();
   } catch (failure) {
     if (!(failure instanceof ReplayHalted)) throw failure;
-    throw new BackupError(failure.message, lastGood && !failure.lacksCode ? { lastGood } : undefined);
+    throw new BackupError(failure.message, failure.lacksCode ? undefined : { lastGood });
   }
 }
 
