@@ -1,5 +1,5 @@
 import { newStore } from "@synod/machines";
-import { builtInMachines, encodeCheck, LogTail, Replica, StoreWithMachines } from "@synod/machines/internal";
+import { encodeCheck, LogTail, Replica, StoreWithMachines } from "@synod/machines/internal";
 import { addressOf, encodeMembership, majority, membershipOf, Memberships } from "@synod/protocol/internal";
 import { encodeDue } from "@synod/replica/internal";
 import { encodePut } from "@synod/store";

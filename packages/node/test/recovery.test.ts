@@ -1,5 +1,5 @@
 /** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
-import { encodeActivate, encodeTime, queues } from "@synod/machines/internal";
+import { writeTime } from "@synod/machines/internal";
 import { addressOf, encodeMembership, leaderAccess, majority, membershipOf, unchanged } from "@synod/protocol/internal";
 import { layout, type Entry } from "@synod/protocol/multi";
 import { encodeCheck, encodeDue } from "@synod/replica/internal";
@@ -109,10 +109,9 @@ test("a state that differs from the recorded digests is reported, unless a gap e
   expect(await warningsAfter(accept(1, 1, "a"))).toEqual([]);
 });
 
-test("the time of a recovered state counts the commands of machines", async () => {
+test("the time of a recovered state counts the time in the log", async () => {
   const value = encodeDue(addressOf("learner", 1), [
-    (command) => encodeActivate(command, queues.name, 0, 1),
-    (command) => encodeTime(command, 1_234_567, 0),
+    (command) => writeTime(command, { wallClock: () => 1_234_567 }),
   ]);
   const { findings } = await plan(await nodeWith(1, [{ kind: "Accept", slot: 1, ballot: 1, commitPoint: 0, value }]));
   expect(findings.last.atMs).toBe(1_234_567);

@@ -60,9 +60,9 @@ test("a node accepts nodes and clients of the first wire version, and understand
   expect(() => gate.admit(copy, peer, hello.instance)).toThrow("node 2 is connected from another process");
   gate.admit(hello, peer, hello.instance);
   gate.admit(copy, peer, undefined);
-  // Its own greeting has the facts of this moment, which include failed migrations.
-  greetings.own = { failed: ["machine 2"] };
-  expect(gate.introduce()).toMatchObject({ facts: { failed: ["machine 2"] } });
+  // Its own greeting has the facts of this moment.
+  greetings.own = { backup: "/mnt" };
+  expect(gate.introduce()).toMatchObject({ facts: { backup: "/mnt" } });
   greetings.own = { store: 3 };
   expect(() => gate.admit(copy, peer, undefined)).toThrow("node 2 runs an earlier release");
 });

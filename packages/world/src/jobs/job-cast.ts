@@ -1,5 +1,5 @@
 /** Runs of Multi-Paxos whose clients use what needs the time in the log: a queue, a schedule, and keys with a deadline. */
-import { firstBuiltInMachines, newStore, StoreWithMachines, type MachineDefinition } from "@synod/machines/internal";
+import { builtInMachines, newStore, StoreWithMachines, type MachineDefinition } from "@synod/machines/internal";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
 import { hostingCast, type HostingCast } from "../machines/hosting.ts";
 import type { Setting } from "../protocol.ts";
@@ -36,7 +36,7 @@ export function withJobs(protocol: MultiProtocol): MultiProtocol {
 }
 
 /** @param machines the real ones, unless a test plants a mistake in them */
-export function jobCast(setting: Setting, machines: readonly MachineDefinition[] = firstBuiltInMachines): HostingCast {
+export function jobCast(setting: Setting, machines: readonly MachineDefinition[] = builtInMachines): HostingCast {
   const { report } = setting;
   const randomness = setting.randomness.stream("job-cast");
   const now = (): number => startMs + setting.now() / microsecondsPerMillisecond;
@@ -50,7 +50,7 @@ export function jobCast(setting: Setting, machines: readonly MachineDefinition[]
       // As on real nodes that run only the built-in machines.
       comparisonMs: 10_000,
       codeOf: () => machines,
-      newMachine: (_node, store, code, time) => new StoreWithMachines(store, code, { ...time, failed }),
+      newMachine: (_node, store, _code, time) => new StoreWithMachines(store, time),
       failed: (node, { message }) => report("replicas", `node ${node} raises an alarm: ${message}`),
     },
     { checkedBy: (checkers) => (watched = (session) => checkers.watchedSession(session)) },

@@ -5,7 +5,7 @@
 import { addressOf, nodeOf, roleOf, tickMilliseconds, type Address } from "@synod/protocol";
 import type * as multi from "@synod/protocol/multi";
 import { Replication } from "@synod/driver";
-import { Replica, timeEntryFor, Versions } from "@synod/machines/internal";
+import { Replica, timeEntryFor } from "@synod/machines/internal";
 import type { KeyValueMachine, MachineDefinition, MachineError } from "@synod/machines/internal";
 import type { StateMachine, TimeSource } from "@synod/machines/internal";
 import type { Cast, Life, Setting } from "../protocol.ts";
@@ -13,7 +13,7 @@ import { newMultiProtocol, type MultiParts } from "../protocols/multi/multi.ts";
 import type { WallClocks } from "./wall-clocks.ts";
 
 export type HostingCast = Cast<multi.Message, multi.Entry, multi.Delivery>;
-type Facts = Versions["facts"];
+type Facts = Readonly<Record<string, unknown>>;
 
 export interface Hosting {
   readonly clocks: Pick<WallClocks, "of">;
@@ -75,7 +75,7 @@ class Nodes {
   readonly parts: Partial<MultiParts> = {
     machine: (store, node) => {
       const code = this.#hosting.codeOf(node);
-      this.#known.set(node, { members: [], greetings: new Map([[node, { node, ...new Versions(code).facts }]]) });
+      this.#known.set(node, { members: [], greetings: new Map([[node, { node, machines: code.map(({ name, version }) => `${name} ${version}`) }]]) });
       if (this.#hosting.alwaysConnects) this.#isConnected = false;
       // These runs never replace the store by another machine.
       return this.#hosting.newMachine(node, store as KeyValueMachine, code, this.#timeSource(node));
@@ -130,8 +130,7 @@ class Nodes {
   }
 
   #timeSource(node: number): TimeSource {
-    const random = this.#setting.randomness.stream("seeds", ++this.#starts).next;
-    return { wallClock: () => this.#hosting.clocks.of(node), random };
+    return { wallClock: () => this.#hosting.clocks.of(node) };
   }
 
   #knownBy(node: number): Known {
