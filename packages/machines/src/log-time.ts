@@ -27,16 +27,15 @@ const timedKinds: ReadonlySet<number> = new Set([commandKind.timedTransaction]);
 /** The entry that a leader proposes before a request that needs the time; undefined for any other request. */
 export function timeEntryFor(request: Uint8Array, proposer: number, source: TimeSource): Uint8Array | undefined {
   if (!isOfClient(request) || !hasCallOfKind(request, true, timedKinds)) return undefined;
-  return encodeDue(proposer, [(command) => writeTime(command, source)]);
+  return timeEntry(proposer, source, timeKind.time);
 }
 
-/**
- * The first entry of a new leader. It converts the state of an earlier release, so that nothing after it runs the earlier way.
- * And it ends the keys whose deadline has passed while the cluster had no leader.
- */
+/** The first entry of a new leader. It ends the keys whose deadline has passed while the cluster had no leader. */
 export function firstEntryOf(proposer: number, source: TimeSource): Uint8Array {
-  return encodeDue(proposer, [
-    (command) => command.u8(convertKind),
-    (command) => writeTime(command, source, timeKind.timeIfDue),
-  ]);
+  return timeEntry(proposer, source, timeKind.timeIfDue);
+}
+
+/** It first converts the state of an earlier release, in which the time would run timers. */
+function timeEntry(proposer: number, source: TimeSource, kind: number): Uint8Array {
+  return encodeDue(proposer, [(command) => command.u8(convertKind), (command) => writeTime(command, source, kind)]);
 }

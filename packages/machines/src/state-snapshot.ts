@@ -3,7 +3,7 @@
  *
  *     0xfffffffd u32 | 2 u32 | time integer | records bytes | journals | the store
  *     0xfffffffd u32 | 1 u32 | earlier machines | the store        before the conversion
- *     the store                                                    before the log has a machine or a time
+ *     the store                                                    before the conversion, without machines
  */
 import { PartsReader, partsOf } from "@synod/replica/internal";
 import { ByteWriter } from "@synod/wire";
@@ -27,7 +27,7 @@ export interface CurrentState {
 
 export function writeState(state: State, store: IterableIterator<Uint8Array>): IterableIterator<Uint8Array> {
   const isEarlier = state instanceof EarlierMachines;
-  if (isEarlier && !state.hasMachines && state.nowMs === 0) return store;
+  if (isEarlier && !state.hasMachines) return store;
   const start = new ByteWriter();
   start.u32(mark);
   start.u32(isEarlier ? formatVersion.earlier : formatVersion.current);
