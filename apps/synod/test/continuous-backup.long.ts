@@ -6,6 +6,7 @@ import { globSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { backedUpNode } from "./backed-up-node.ts";
+import { account } from "./paying-machine.ts";
 import { patiently } from "./peers.ts";
 import { newFolder, Program, run } from "./program.ts";
 import { runHere } from "./run-here.ts";
@@ -39,9 +40,6 @@ test(
     // These share a slot.
     await Promise.all([client.put("a", "1"), client.put("b", "2"), client.delete("city")]);
     await world.backedUp();
-    // A restore finds the machines of a module only if it is the first to import it.
-    await restored({});
-    const { account } = await import("./paying-machine.ts");
     await world.cluster.clientOf(account).pay(100);
     await client.put("last", "x".repeat(500_000));
     const end = await world.backedUp();
@@ -60,39 +58,15 @@ test(
     expect((await backup("list")).stdout).toMatch(new RegExp(`^cluster .*\n  from .* to .* \\(revision ${end}\\)\n$`));
     expect(filesOf("*/*/*.{log,part}").filter((path) => readFileSync(path).includes("Vienna"))).toEqual([]);
 
-    // The comparison after the payment is the one that shows edited code.
-    onTestFinished(() => void vi.unstubAllEnvs());
-    vi.stubEnv("TEST_FEE", "1");
-    await vi.waitFor(
-      async () => expect((await backup("verify")).stderr).toContain("differs from that of node 1"),
-      patiently,
-    );
+    await vi.waitFor(async () => expect((await backup("verify")).stdout).toContain("as recorded by node 1"), patiently);
     await world.node.close();
-    const restoring = async (...words: string[]) => (await backup("restore", "--output", output, ...words)).stdout;
-    const recovering = async () =>
-      (await runHere(["recover", "--dir", world.dir, "--machines", machines, "--dry-run"])).stdout;
-    const warning = /warning: after slot \d+, the restored state differs from that of node 1/;
-    for (const report of [await restoring(), await recovering()]) expect(report).toMatch(warning);
-    expect(await restoring("--revision", `${before + 2}`)).toMatch(/^(?![^]*warning)[^]*wrote/);
-    vi.unstubAllEnvs();
-    for (const report of [await restoring(), await recovering()])
-      expect(report).toMatch(/^(?![^]*warning)[^]*revision/);
-    expect(await backup("verify")).toMatchObject({ code: 0, stdout: expect.stringContaining("as recorded by node 1") });
-    // A node only reports a promise that a command leaves rejected, so a replay must not end at it either.
-    vi.stubEnv("TEST_REJECTS", "1");
-    for (const words of [
-      ["backup", "verify", ...world.words],
-      ["recover", "--dir", world.dir, "--machines", machines, "--dry-run"],
-    ])
-      expect(await run(words)).toMatchObject({
-        code: 0,
-        stderr: expect.stringContaining("rejected with Error: no receipt"),
-      });
-    vi.unstubAllEnvs();
+    expect((await backup("restore", "--output", output)).stdout).toMatch(/^(?![^]*warning)[^]*wrote/);
     const without = async (...words: string[]) =>
       (await runHere(["backup", "verify", "--backup", target, ...words])).stderr;
     expect(await without()).toContain("is encrypted; name its secret with --backup-key-file");
-    expect(await without("--backup-key-file", keyFile)).toContain("name the modules of the nodes with --machines");
+    expect(await runHere(["backup", "verify", "--backup", target, "--backup-key-file", keyFile])).toMatchObject({
+      code: 0,
+    });
 
     expect((await backup("restore", "--output", keyFile)).stderr).toContain(`${keyFile} exists, and is not a backup`);
     for (const data of [world.dir, join(world.dir, "node1")])

@@ -42,11 +42,7 @@ export function connectToOneNode(
       if (isDown) return;
       respond = (_client, reply) => void (isDown || answer({ kind: "Response", reply }));
       if (message.kind === "Request") {
-        apply(
-          wallClock === null
-            ? undefined
-            : timeEntryFor(message.command, addressOf("proposer", 1), { wallClock }),
-        );
+        apply(wallClock === null ? undefined : timeEntryFor(message.command, addressOf("proposer", 1), { wallClock }));
         apply(message.command);
       }
       if (message.kind === "Read") replica.query(addressOf("client", 1), message.query, respond);

@@ -1,15 +1,18 @@
-/** Machines whose replicas differ. Worker threads import this module. */
-import { defineMachine } from "@synod/machines";
+/** A state machine whose replicas differ. Worker threads import this module. */
+import { jsonMachine } from "@synod/machines";
 import { threadId } from "node:worker_threads";
 
-export const careless = defineMachine(import.meta, {
-  name: "careless",
-  version: 1,
-  initial: () => ({ count: 0 }),
-  commands: {
-    add: (state, amount: number) => (state.count += amount),
-    addInThread: (state, thread: number) => (state.count += thread === threadId ? 1000 : 0),
-    addThreadId: (state) => (state.count += threadId),
-  },
-  queries: { count: (state) => state.count },
-});
+export type Command = number | "threadId" | { readonly onlyInThread: number };
+
+function amountOf(command: Command): number {
+  if (typeof command === "object") return command.onlyInThread === threadId ? 1000 : 0;
+  return command === "threadId" ? threadId : command;
+}
+
+export const newCareless = () =>
+  jsonMachine({
+    name: "careless/1",
+    initial: () => ({ count: 0 }),
+    apply: (state, command: Command) => (state.count += amountOf(command)),
+    query: (state) => state.count,
+  });

@@ -10,6 +10,7 @@ import { Cluster } from "../src/index.ts";
 import { account } from "./auctions.ts";
 import { newFolder } from "./folders.ts";
 import { patient } from "./load.ts";
+import { seats, SoldOut } from "./released-machines.ts";
 import { encodeAccounts, readAccounts } from "@synod/machines/internal";
 
 const released = join(import.meta.dirname, "released");
@@ -134,3 +135,31 @@ function accountsOf(client: object) {
     patient,
   );
 }
+
+/** Three nodes: `seatsV1` with timers that have run, were cancelled and wait, jobs in four stages, a schedule, comparisons, and kill -9. */
+test("machines of 80e01a96 need their code once, and then open whole without it", async () => {
+  const data = newFolder();
+  cpSync(join(released, "format-4-with-timers"), data, { recursive: true });
+  const notices: string[] = [];
+  const options = { data, placement: "cluster", onNotice: (notice: string) => void notices.push(notice) } as const;
+  await expect(Cluster.start(options)).rejects.toThrow("the log of an earlier release has commands for its version 1");
+  notices.length = 0;
+  {
+    await using cluster = await Cluster.start({ ...options, machines: [seats] });
+    const [client, mails] = [cluster.clientOf(seats), cluster.queue("mails")];
+    await expect.poll(() => client.expired(undefined, patient)).toEqual(["gone", "soon"]);
+    await expect(client.hold({ seat: "last", ms: 1 }, patient)).rejects.toBeInstanceOf(SoldOut);
+    expect(await client.heldAtUpgrade(undefined, patient)).toBeGreaterThanOrEqual(3);
+    // The numbers of timers go on.
+    expect(await client.hold({ seat: "new", ms: 1e9 }, patient)).toBe(6);
+    await expect.poll(() => mails.counts(patient)).toEqual({ waiting: 2, delayed: 1, active: 0, dead: 1 });
+    expect(await cluster.clientOf(schedules).status("yearly", patient)).toMatchObject({ stage: "planned" });
+    const learners = async () => (await cluster.status()).roles.filter(({ role }) => role === "learner");
+    await expect.poll(async () => (await learners()).every(({ report }) => report?.status["snapshotSlot"])).toBe(true);
+    for (const node of [1, 2, 3]) await cluster.kill(node);
+  }
+  await using cluster = await Cluster.start(options);
+  expect(await cluster.client().get("key", patient)).toBe("value");
+  expect(await cluster.queue("mails").counts(patient)).toMatchObject({ waiting: 2 });
+  expect(notices).toEqual([]);
+});

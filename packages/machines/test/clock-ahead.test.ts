@@ -6,7 +6,10 @@ import { StoreWithMachines } from "../src/store-with-machines.ts";
 
 test("a node says once that a leader's clock was a day ahead", () => {
   const notices: string[] = [];
-  const machine = new StoreWithMachines(newStore(), { wallClock: () => 1000, clocksDiffer: notices.push.bind(notices) });
+  const machine = new StoreWithMachines(newStore(), {
+    wallClock: () => 1000,
+    clocksDiffer: notices.push.bind(notices),
+  });
   const command = new ByteWriter();
   writeTime(command, { wallClock: () => 86_400_000 });
   machine.apply(new ByteReader(command.view()), new ByteWriter(), 1);

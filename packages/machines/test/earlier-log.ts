@@ -72,7 +72,12 @@ export function* earlierLog(hasBackup: boolean): Generator<Write> {
     yield call("synod/queues", "work", { ...report, queue: `${step % 2}` });
     yield call("synod/queues", step % 3 === 0 ? "retry" : "remove", { queue: "1", id: `${(5 * step) % 23}` });
     yield call("synod/schedules", "define", { name, rule: `rule ${step >> 4}` });
-    yield call("synod/schedules", "plan", { name, rule: `rule ${step >> 4}`, at: 1000 + 20 * step, nextAt: 1100 + 20 * step });
+    yield call("synod/schedules", "plan", {
+      name,
+      rule: `rule ${step >> 4}`,
+      at: 1000 + 20 * step,
+      nextAt: 1100 + 20 * step,
+    });
     yield call("synod/peers", "claim", { cluster: "one", name, members: [step], highest: step });
     yield call("synod/peers", "announce", { cluster: "one", peerUrls: [`http://${id}`], needsPromotion: true });
     yield call("synod/revision-times", "mark", { revision: step, atMs: step, compacted: step - 20 });

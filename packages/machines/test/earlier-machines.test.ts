@@ -65,7 +65,9 @@ test("a snapshot that began before the conversion has the earlier state", () => 
 });
 
 test("only a command, timer or activation of a user's machine asks for its code", () => {
-  const snapshot = [bytesOf(replayed([activate("synod/queues", 0, 1), activate("lots", 0, 1), call("lots", "open", 3)].values()))];
+  const snapshot = [
+    bytesOf(replayed([activate("synod/queues", 0, 1), activate("lots", 0, 1), call("lots", "open", 3)].values())),
+  ];
   const without = restored(snapshot);
   apply(without, call("synod/queues", "add", { ...job, queue: "mails", id: "1" }));
   apply(without, time(0));
@@ -90,7 +92,12 @@ test("a record answers before and after the conversion, and refuses unknown name
     return readValue(new ByteReader(apply(reader, write)));
   };
   const names = ask("names");
-  expect(names).toEqual(new Map([[200, "schedule 1"], [201, "schedule 2"]]));
+  expect(names).toEqual(
+    new Map([
+      [200, "schedule 1"],
+      [201, "schedule 2"],
+    ]),
+  );
   apply(machine, convert);
   expect(ask("names")).toEqual(names);
   expect(() => ask("constructor")).toThrow("constructor is not among the queries of the record synod/peers");

@@ -111,7 +111,8 @@ test("a state that differs from the recorded digests is reported, unless a gap e
 
 test("the time of a recovered state counts the time in the log", async () => {
   const value = encodeDue(addressOf("learner", 1), [
-    (command) => encodeRecordCommand(command, { record: revisionTimes.name, name: "mark", input: { revision: 1, atMs: 5 } }),
+    (command) =>
+      encodeRecordCommand(command, { record: revisionTimes.name, name: "mark", input: { revision: 1, atMs: 5 } }),
     (command) => writeTime(command, { wallClock: () => 1_234_567 }),
   ]);
   const { findings } = await plan(await nodeWith(1, [{ kind: "Accept", slot: 1, ballot: 1, commitPoint: 0, value }]));

@@ -55,11 +55,11 @@ test(
     const contents = files.map((path) => readFileSync(path, "base64"));
 
     const paused = load.pause();
-    await drill.run(`synod backup restore --backup backup --dir D --machines ${machines} --dry-run`);
+    await drill.run(`synod backup restore --backup backup --dir D --dry-run`);
     expect(globSync(drill.path("D/*/data"))).toEqual([]);
     await paused;
     const said = await drill.follow("Restore nodes from synod init", {
-      "/mnt/backup": `backup --machines ${machines}`,
+      "/mnt/backup": "backup",
     });
     expect(said).toContain("lost: all later writes");
     await load.expectIn(load.cluster, lostMs - 5000);

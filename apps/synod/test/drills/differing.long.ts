@@ -1,17 +1,14 @@
 /** The cases of "Replicas that differ" in docs/machines.md, on three processes. */
 import type { RemoteCluster } from "@synod/client";
-import { fileURLToPath } from "node:url";
 import { afterEach, expect, test, vi } from "vitest";
 import { all, Drill, patiently } from "./drill.ts";
-import { till } from "./till.ts";
-
-const machines = ["--machines", fileURLToPath(new URL("till.ts", import.meta.url))];
+import { tillFlags, tillOf } from "./till.ts";
 
 afterEach(() => void vi.unstubAllEnvs());
 
 async function started(...flags: readonly string[]): Promise<Drill> {
-  const drill = await Drill.of("init");
-  drill.flags = [...machines, ...flags];
+  const drill = await Drill.of("init", tillFlags);
+  drill.flags = flags;
   await drill.startAll();
   return drill;
 }
@@ -31,8 +28,8 @@ test("edited code is noticed, although the first comparisons in the log do not s
   await using cluster = await drill.connect();
   for (const amount of [0, 0, 1]) {
     const before = Math.max(...(await ofLearners(cluster, "delivered")));
-    await cluster.clientOf(till).add(amount);
-    await cluster.clientOf(till).add(amount);
+    await tillOf(cluster).command(amount);
+    await tillOf(cluster).command(amount);
     await compared(cluster, before + 2);
   }
   await drill.stop(all, "SIGTERM");
@@ -43,16 +40,16 @@ test("edited code is noticed, although the first comparisons in the log do not s
   await drill.stop(all, "SIGTERM");
   vi.unstubAllEnvs();
   await drill.startAll();
-  expect(await cluster.clientOf(till).sum()).toBe(2);
+  expect(await tillOf(cluster).query(null)).toBe(2);
 });
 
 test("the backup has the state of the trusted node", async () => {
   const drill = await started("--backup", "backup");
   await using cluster = await drill.connect();
-  const machine = cluster.clientOf(till);
-  await machine.add(1);
+  const machine = tillOf(cluster);
+  await machine.command(1);
   await vi.waitUntil(() => drill.logs.join().includes("has backed up"), patiently);
-  await machine.addRandom();
+  await machine.command("random");
   for (const index of all) await drill.logged(index, "no majority is equal");
 
   await drill.stop(all, "SIGTERM");
@@ -60,31 +57,28 @@ test("the backup has the state of the trusted node", async () => {
   vi.stubEnv("SYNOD_TRUST_NODE", "2");
   await drill.startAll();
   await vi.waitUntil(() => drill.logs.join().includes("has backed up a snapshot"), patiently);
-  const sum = await machine.sum();
+  const sum = await machine.query(null);
   await drill.stop(all, "SIGTERM");
 
   vi.unstubAllEnvs();
   await drill.lose(all);
-  await drill.run(`synod backup restore --backup backup --dir D ${machines.join(" ")}`);
+  await drill.run(`synod backup restore --backup backup --dir D ${tillFlags.join(" ")}`);
   await drill.startAll();
   await using restored = await drill.connect();
-  expect(await restored.clientOf(till).sum()).toBe(sum);
+  expect(await tillOf(restored).query(null)).toBe(sum);
 });
 
-test("keys expire although the replica of the leader has halted", async () => {
-  const drill = await Drill.of("init");
-  drill.flags = machines;
-  vi.stubEnv("TILL_DEPTH", "Infinity");
+test("a leader whose replica has halted hands over", async () => {
+  const drill = await Drill.of("init", tillFlags);
+  vi.stubEnv("TILL_EXTRA_DEPTH", "Infinity");
   drill.start(0);
   vi.unstubAllEnvs();
   await drill.startAll();
   await using cluster = await drill.connect();
   await vi.waitFor(() => cluster.transferLeadership(1), patiently);
-  await cluster.clientOf(till).recurse();
+  await tillOf(cluster).command({ depth: 1 });
   await drill.logged(0, "this replica has halted");
 
-  const store = cluster.client();
-  await store.put("key", "value", { ttlMs: 1000, deadlineMs: patiently.timeout });
-  await vi.waitUntil(async () => (await store.get("key")) === undefined, patiently);
-  expect((await cluster.status()).leader).not.toBe(1);
+  await vi.waitUntil(async () => (await cluster.status()).leader > 1, patiently);
+  expect(await tillOf(cluster).command(1, { deadlineMs: patiently.timeout })).toBe(1);
 });

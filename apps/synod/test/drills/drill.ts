@@ -49,10 +49,10 @@ export class Drill {
   }
 
   /** Prepares a cluster, and starts nothing. */
-  static async of(kind: "init" | "peers"): Promise<Drill> {
+  static async of(kind: "init" | "peers", initFlags: readonly string[] = []): Promise<Drill> {
     const drill = new Drill(kind, await freePorts(9));
     const hosts = all.map((index) => `--host ${index + 1}=${drill.addressOf(index)}`);
-    if (kind === "init") await drill.run(`synod init --dir D ${hosts.join(" ")}`);
+    if (kind === "init") await drill.run(`synod init --dir D ${[...hosts, ...initFlags].join(" ")}`);
     else writeFileSync(drill.path("secret"), "q3Zr8Kc1VbN0xT7uLw5YhD2mPa9sEo4GjR6fIn+XtBk=\n");
     return drill;
   }

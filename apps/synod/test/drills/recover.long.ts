@@ -37,7 +37,7 @@ test("nodes from synod init continue with the data of one survivor, and stop los
   renameSync(drill.dataOf(2), drill.path("survivor"));
   const source = contentsOf(drill.path("survivor/node-3"));
 
-  const said = await drill.follow("Nodes from synod init", { "--dir D": `--dir D --machines ${machines}` });
+  const said = await drill.follow("Nodes from synod init");
   expect(said).toMatch(/may be missing: writes after revision \d+ .* reached only node 1 and node 2/);
   expect(contentsOf(drill.path("survivor/node-3"))).toEqual(source);
   await load.expectIn(load.cluster);

@@ -75,7 +75,10 @@ class Nodes {
   readonly parts: Partial<MultiParts> = {
     machine: (store, node) => {
       const code = this.#hosting.codeOf(node);
-      this.#known.set(node, { members: [], greetings: new Map([[node, { node, machines: code.map(({ name, version }) => `${name} ${version}`) }]]) });
+      this.#known.set(node, {
+        members: [],
+        greetings: new Map([[node, { node, machines: code.map(({ name, version }) => `${name} ${version}`) }]]),
+      });
       if (this.#hosting.alwaysConnects) this.#isConnected = false;
       // These runs never replace the store by another machine.
       return this.#hosting.newMachine(node, store as KeyValueMachine, code, this.#timeSource(node));

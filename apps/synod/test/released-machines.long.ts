@@ -1,0 +1,63 @@
+/** A peer of 80e01a96 ran `seatsV1` with timers, and had jobs and a backup. It was killed, and has no snapshot with any of these. */
+import { cpSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { seats } from "../../../packages/cluster/test/released-machines.ts";
+import { patiently, Peers } from "./peers.ts";
+import { run } from "./program.ts";
+
+const tests = join(import.meta.dirname, "../../../packages/cluster/test");
+const code = ["--machines", join(tests, "released-machines.ts")];
+const named = ["--size", "1", "--name", "a"];
+
+async function releasedPeer() {
+  const peers = await Peers.of(1);
+  cpSync(join(tests, "released/peer-with-machines"), peers.folder, { recursive: true });
+  renameSync(join(peers.folder, "data"), peers.dataOf(0));
+  const broken = join(peers.folder, "broken.mjs");
+  writeFileSync(broken, 'throw new Error("it was edited");');
+  return { peers, backup: ["--backup", join(peers.folder, "backup")], broken: ["--machines", broken] };
+}
+
+async function expectWhole(peers: Peers): Promise<void> {
+  await peers.settled([0]);
+  await using cluster = await peers.connect([0]);
+  await expect.poll(() => cluster.clientOf(seats).held(), patiently).toEqual(["kept", "long", "last"]);
+  await expect
+    .poll(() => cluster.queue("mails").counts(), patiently)
+    .toEqual({ waiting: 2, delayed: 1, active: 0, dead: 1 });
+}
+
+test("the peer needs its code once, and then neither its folder nor its backup does", async () => {
+  const { peers, backup, broken } = await releasedPeer();
+  peers.start(0, [0], [...named, ...backup]);
+  await expect.poll(() => peers.logs[0], patiently).toContain("the machine seats cannot run: the log of an earlier");
+  await peers.stop(0);
+
+  peers.start(0, [0], [...named, ...backup, ...code]);
+  await expectWhole(peers);
+  await expect.poll(() => peers.logs[0], patiently).toContain("has backed up a snapshot");
+  await peers.stop(0);
+  expect(await run(["recover", "--data", peers.dataOf(0), "--dry-run"])).toMatchObject({ code: 0 });
+  expect(await run(["backup", "verify", ...backup, ...broken])).toMatchObject({ code: 0 });
+
+  await peers.wipe(0);
+  expect(await run(["backup", "restore", ...backup, "--data", peers.dataOf(0)])).toMatchObject({ code: 0 });
+  peers.start(0, [0], [...named, ...code]);
+  await expectWhole(peers);
+});
+
+test("its backup and its folder are replayed with the code, and ask for it", async () => {
+  const { peers, backup, broken } = await releasedPeer();
+  const verify = ["backup", "verify", ...backup];
+  const recover = ["recover", "--data", peers.dataOf(0), "--dry-run"];
+  expect((await run(verify)).stderr).toContain("name its modules with --machines");
+  expect((await run([...recover, ...broken])).stderr).toContain("the import has failed: it was edited");
+  expect(await run([...verify, ...code])).toMatchObject({ code: 0, stdout: expect.stringContaining("as recorded by") });
+  expect(await run([...recover, ...code])).toMatchObject({ code: 0, stdout: expect.not.stringContaining("warning") });
+
+  await peers.wipe(0);
+  expect(await run(["backup", "restore", ...backup, ...code, "--data", peers.dataOf(0)])).toMatchObject({ code: 0 });
+  peers.start(0, [0], [...named, ...code]);
+  await expectWhole(peers);
+});
