@@ -52,6 +52,7 @@ export interface ActorContext {
   readonly facts?: MemberFacts | undefined;
   readonly timeSource: RoleContext["timeSource"];
   readonly comparing: RoleContext["comparing"];
+  readonly executing?: RoleContext["executing"];
   /** The record of starts that a node on a network shares with its link. */
   readonly starts?: NodeStarts | undefined;
   readonly random: Random;
@@ -123,6 +124,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     facts: context.facts,
     timeSource: context.timeSource,
     comparing: context.comparing,
+    executing: context.executing,
     openSnapshots: () => openSnapshots(storage, context, snapshotSyncs),
     snapshotBytes,
     signatures,

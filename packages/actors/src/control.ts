@@ -59,6 +59,8 @@ export interface WorkerSettings {
   readonly machine: MachineModule;
   /** The machines that run beside the store. */
   readonly machines?: readonly DefinitionsModule[] | undefined;
+  /** How long a command or query of a machine may run. */
+  readonly callLimitMs?: number | undefined;
   /** For a node that runs alone in its process: what its operator must do when it has lost its promises. */
   readonly separate?: { readonly remedy: string } | undefined;
   /** The keys or the pool for signatures, if the protocol uses them. */

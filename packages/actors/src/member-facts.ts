@@ -2,7 +2,8 @@
  * What the members say about themselves: which store and machines they can run, and which quota they wish. The leader's replica
  * proposes what follows from that, so that it is decided through the log.
  */
-import { StoreWithMachines, type StateMachine } from "@synod/machines/internal";
+import { codeFacts } from "@synod/driver/internal";
+import { StoreWithMachines, type Need, type StateMachine } from "@synod/machines/internal";
 import { storeFormat, storeMachine, type KeyValueMachine, type QuotaWish, type Write } from "@synod/store/internal";
 
 export type Facts = Readonly<Record<string, unknown>>;
@@ -54,6 +55,11 @@ export class MemberFacts {
   get migration(): readonly Write[] {
     const machine = this.store?.store ?? this.#machine;
     return (machine?.name === storeMachine ? (machine as Partial<KeyValueMachine>).migration : undefined) ?? [];
+  }
+
+  /** This node has the code of these machines. */
+  has(code: readonly Need[]): void {
+    Object.assign(this.own, codeFacts(code));
   }
 
   /** The absent mains of `cheap` count too, because they must apply the log when they return. */

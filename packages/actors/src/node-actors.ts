@@ -1,6 +1,6 @@
 /** The actors of one node in a worker thread: starts and stops them, and tells the supervisor about their events. */
 import { tickMilliseconds, type NodeRole } from "@synod/protocol";
-import { StoreWithMachines, type KeyValueMachine, type StateMachine } from "@synod/machines/internal";
+import { StoreWithMachines, type KeyValueMachine, type Need, type StateMachine } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
 import { DisplacedLog } from "@synod/storage/internal";
 import assert from "node:assert";
@@ -8,16 +8,19 @@ import { performance } from "node:perf_hooks";
 import { newActor, type Actor, type ActorContext } from "./actor.ts";
 import type { MachineModule, RoleRecovery, WorkerMessage, WorkerSettings } from "./control.ts";
 import { importEarlierCode, notImported } from "./earlier-code.ts";
+import { defaultCallLimitMs, ExecutorHandle } from "./executor/executor-handle.ts";
 import { importMachine, keyValueModule } from "./machine-module.ts";
 import { failureCodeOf } from "./passing-failures.ts";
+import type { Pulse } from "./pulse.ts";
 import type { OpenSignatures, Signing } from "./signing.ts";
 import { reportRejectionsOf } from "./stray-rejections.ts";
 
 /** The parts of a thread that all its nodes use. */
 export type ThreadParts = Pick<
   ActorContext,
-  "protocol" | "host" | "pulse" | "codec" | "applied" | "pushes" | "members" | "facts" | "starts"
+  "protocol" | "host" | "codec" | "applied" | "pushes" | "members" | "facts" | "starts"
 > & {
+  readonly pulse: Pick<Pulse, "later" | "after" | "expect">;
   /** Keeps the code of users out of a thread whose roles do not need it. */
   readonly lacksMachine?: boolean;
 };
@@ -40,6 +43,7 @@ export class NodeActors {
   /** The roles that must not take part, as other nodes have found out. */
   readonly #excluded = new Set<NodeRole>();
   #signatures: OpenSignatures | undefined;
+  #executor: ExecutorHandle | undefined;
   /** The syncs that run in the background. */
   readonly #syncs = new Set<Promise<void>>();
 
@@ -116,6 +120,7 @@ export class NodeActors {
     this.#actors = [];
     this.#markOldCopies();
     this.#signatures?.close();
+    this.#executor?.close();
     await Promise.all(this.#syncs);
   }
 
@@ -126,8 +131,24 @@ export class NodeActors {
     if (machine.url !== keyValueModule.url) reportRejectionsOf(machine.url, this.#warn);
     const make = await factoryOf(machine);
     if (machine.url !== keyValueModule.url || !this.#thread.protocol.runsMachines) return make;
+    if (this.#settings.roles.includes("learner")) await this.#startExecutor();
     const host = { ...timeSource, clocksDiffer: this.#warn };
     return () => new StoreWithMachines(make() as KeyValueMachine, { ...host, earlierCode: this.#earlierCode });
+  }
+
+  #startExecutor(): Promise<void> {
+    const { node, machines: modules = [], callLimitMs = defaultCallLimitMs } = this.#settings;
+    const { pulse, facts } = this.#thread;
+    const hasCode = (code: readonly Need[]): void => facts?.has(code);
+    this.#executor = new ExecutorHandle({
+      node,
+      modules,
+      callLimitMs,
+      expect: pulse.expect,
+      notify: this.#warn,
+      hasCode,
+    });
+    return this.#executor.start();
   }
 
   /** The learner has met a command of an earlier release for a machine of the user. It starts again with that code. */
@@ -155,6 +176,7 @@ export class NodeActors {
       settings: this.#settings,
       pulse: { later: this.#thread.pulse.later, expect: () => this.#expectSync() },
       newMachine,
+      executing: this.#executor && { executor: this.#executor, after: this.#thread.pulse.after, notify: this.#warn },
       timeSource: isStore ? timeSource : undefined,
       comparing: { intervalMs: isStore ? storeIntervalMs : machineIntervalMs, trustedNode },
       random: Math.random,

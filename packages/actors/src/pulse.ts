@@ -104,6 +104,16 @@ export class Pulse {
     });
   };
 
+  /** Runs a function after a short time, during which the thread sleeps only in its event loop. */
+  readonly after = (delayMs: number, job: () => void): void => {
+    if (delayMs <= 0) return this.later(job);
+    const over = this.expect();
+    setTimeout(() => {
+      job();
+      over();
+    }, Math.ceil(delayMs));
+  };
+
   /**
    * Makes the thread sleep only in its event loop until the returned function is called, because it expects a result
    * there.

@@ -12,7 +12,7 @@ export { CoordinationClient } from "./key-value/coordination.ts";
 export * from "./remote/errors.ts";
 export * from "./status.ts";
 export { StoreClient } from "./key-value/store.ts";
-export type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./machines/types.ts";
+export type { AnswerOf, InputOf, NamesOf, SchemaOf } from "@synod/machines/internal";
 export { LeaseQueue, type QueueEntry, type QueueStore } from "./key-value/lease-queue.ts";
 export { internalsOf, type StoreInternals } from "./key-value/internals.ts";
 export { keyRangeOf } from "./key-value/requests.ts";

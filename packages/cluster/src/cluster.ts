@@ -210,6 +210,11 @@ export class Cluster implements AsyncDisposable {
     return this.#machines.of(machine);
   }
 
+  /** Deletes the state and timers of a machine that is no longer in the option `machines`. Resolves with false if it has none. */
+  removeMachine(name: string, options?: CallOptions): Promise<boolean> {
+    return this.#machines.remove(name, options);
+  }
+
   /**
    * A job queue. It needs no set-up, and closes with the cluster.
    *

@@ -71,9 +71,7 @@ export function requireVersions(
 ): Effect.Effect<void, ConfigurationError> {
   return Effect.tryPromise({
     try: (signal) =>
-      Promise.all(
-        machines.map((each) => clients.callsOf(each).requireVersion(each.version, { signal, deadlineMs: migrationMs })),
-      ),
+      Promise.all(machines.map((each) => clients.callsOf(each).ready({ signal, deadlineMs: migrationMs }))),
     catch: (cause) => new ConfigurationError({ message: `machines: ${whyNotRunning(cause)}`, cause }),
   }).pipe(Effect.raceFirst(failWithoutReplicas(supervisor)));
 }
@@ -93,6 +91,5 @@ function whyNotRunning(cause: unknown): string {
   if (cause instanceof MachineHalted) return cause.reason;
   if (cause instanceof CommandRefused) return cause.message;
   if (!(cause instanceof Timeout)) return String(cause);
-  const advice = "if a command or migrate never returns, correct it as docs/drills.md describes for halted replicas";
-  return `the replicas have not answered within ${migrationMs / 1000} seconds, and may still run their log; ${advice}`;
+  return `the machines have not begun within ${migrationMs / 1000} seconds; the replicas may still read their log`;
 }

@@ -12,10 +12,17 @@ import {
   type ServeDelivery,
   type SnapshotPart,
 } from "@synod/protocol/internal";
-import { encodeHalted, ReadQueue, ReplicaUnavailable, SnapshotMismatch } from "@synod/machines/internal";
+import {
+  encodeHalted,
+  isReadForExecutor,
+  ReadQueue,
+  ReplicaUnavailable,
+  SnapshotMismatch,
+} from "@synod/machines/internal";
 import type { SnapshotStore, StorageError } from "@synod/storage";
 import { DecodeError } from "@synod/wire";
 import { Comparisons, type Comparing } from "./comparison/comparisons.ts";
+import type { Dispatcher, DispatcherOptions } from "./dispatcher/dispatcher.ts";
 import { splitMemberships } from "./membership-snapshot.ts";
 import { OwnSnapshots } from "./own-snapshots.ts";
 import type { Backing } from "./role-actor.ts";
@@ -51,6 +58,8 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
   readonly removed?: (from: number) => void;
   /** Makes the replica compare its state with those of the others. It needs `memberships`. */
   readonly comparing?: Comparing;
+  /** Present if the state machine is a `StoreWithMachines`. */
+  readonly newDispatcher?: ((parts: Pick<DispatcherOptions, "respond" | "isInDoubt">) => Dispatcher) | undefined;
 }
 
 /** The reason why another learner's snapshot was not installed. */
@@ -73,6 +82,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   readonly #snapshots: OwnSnapshots;
   readonly #writing: SnapshotWriting<Message, Entry>;
   readonly #comparisons: Comparisons | undefined;
+  readonly #dispatcher: Dispatcher | undefined;
   readonly #reads: ReadQueue;
   readonly #partBytes: number;
   /** The memberships after all applied slots. */
@@ -85,8 +95,10 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   constructor(options: ReplicationOptions<Message, Entry>) {
     this.#options = options;
     this.#comparisons = options.comparing && this.#newComparisons(options.comparing);
-    this.tick = this.#comparisons === undefined ? options.ticked : this.#tick;
-    this.heard = options.heard;
+    const isInDoubt = (): boolean => this.#comparisons?.doubt !== undefined;
+    this.#dispatcher = options.newDispatcher?.({ respond: this.#respond, isInDoubt });
+    this.tick = (this.#comparisons ?? this.#dispatcher) === undefined ? options.ticked : this.#tick;
+    this.heard = this.#dispatcher === undefined ? options.heard : this.#heard;
     this.#memberships = options.memberships;
     this.#snapshots = new OwnSnapshots(options.snapshots, options.damaged);
     this.#writing = new SnapshotWriting(options, this.#snapshots, {
@@ -125,6 +137,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   close(): void {
     this.#isClosed = true;
     this.#reads.clear();
+    this.#dispatcher?.close();
     this.#writing.giveUp();
     this.#comparisons?.close();
     this.#snapshots.close();
@@ -151,12 +164,20 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
           this.#incoming = undefined;
         if (replica.checks.length > 0) this.#comparisons?.applied(slot, replica.checks);
         if (this.#options.pushes?.(this.#query) === true) this.#options.learner.woke?.();
+        this.#dispatcher?.advance();
         this.#writing.whenDue();
         return;
       }
-      case "read":
-        this.#reads.add(delivery.client, delivery.query);
-        return;
+      case "read": {
+        const { client, query } = delivery;
+        // A replica that has halted says so itself.
+        const isForExecutor = this.#options.replica.halted === undefined && isReadForExecutor(query);
+        return isForExecutor && this.#dispatcher
+          ? this.#dispatcher.read(client, query)
+          : this.#reads.add(client, query);
+      }
+      case "request":
+        return this.#dispatcher?.request(delivery.request);
       case "serve":
         this.#serve(delivery);
         return;
@@ -192,6 +213,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
       ...(this.#writing.withoutRoom > 0 && { lacksRoom: this.#writing.lacksRoom }),
       sessions: this.#options.replica.sessions.size,
       commands: this.#options.replica.counters.commands,
+      ...this.#dispatcher?.status(),
       ...(this.#comparisons && { agreedSlot: this.#comparisons.agreedSlot }),
       ...(settledSlot > 0 && { settledSlot }),
       ...(this.damage && { damagedSnapshot: this.damage.message }),
@@ -221,6 +243,12 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
   readonly #tick = (): void => {
     this.#options.ticked?.();
     this.#comparisons?.tick();
+    this.#dispatcher?.tick();
+  };
+
+  readonly #heard = (message: Message): void => {
+    this.#options.heard?.(message);
+    this.#dispatcher?.heard(message);
   };
 
   /** @throws SnapshotMismatch, DecodeError; the state is then unchanged */
@@ -310,6 +338,7 @@ export class Replication<Message, Entry> implements Backing<Message, Entry, Repl
     }
     this.#snapshotsInstalled += 1;
     this.#writing.installed();
+    this.#dispatcher?.advance();
     this.#options.pushes?.(this.#query);
     this.#endInstall();
   }

@@ -12,5 +12,6 @@ export type { RangeRequest, RangeReply, Comparison, PutOperation, DeleteOperatio
 export type { OperationReply, TransactionReply, RevisionChanges, Retention, LeaseRecord } from "@synod/store";
 export { jsonMachine, type JsonMachineOptions } from "./json.ts";
 export { defineMachine } from "./defined/definition.ts";
-export type { CommandContext, MachineDefinition, MachineOptions } from "./defined/definition.ts";
+export type { CommandContext, MachineDefinition, MachineOptions, QueryContext } from "./defined/definition.ts";
 export { InvalidInput, type StandardSchema } from "./standard-schema.ts";
+export { CallAborted, QuotaExceeded } from "./defined/errors.ts";

@@ -13,7 +13,13 @@ export {
   type BackupReport,
 } from "./records/backup-record.ts";
 export { builtInMachines } from "./built-in.ts";
-export * from "./defined/calls.ts";
+export * from "./executor/calls.ts";
+export { Executor } from "./executor/executor.ts";
+export * from "./executor/turn.ts";
+export type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./defined/inferred.ts";
+export { decodeData, encodeData } from "./jobs/job-data.ts";
+export { defaultJobSettings, newJob, type AddedJob, type JobOptions, type NewJobOptions } from "./jobs/new-job.ts";
+export { hasLeaderCommand } from "./leader-commands.ts";
 export type { ErrorClasses } from "./defined/definition.ts";
 export { firstEntryOf, timeEntryFor, timeKind, writeTime, type TimeSource } from "./log-time.ts";
 export { inProgramOnly, setDefinitionLoader, variantOf, type DefinitionLoader } from "./defined/registry.ts";

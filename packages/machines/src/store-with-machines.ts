@@ -74,6 +74,12 @@ export class StoreWithMachines implements StateMachine {
     return this.#state instanceof EarlierMachines ? undefined : this.#state.journals;
   }
 
+  /** What the store leaves of the quota for all machines together. */
+  get machineQuotaBytes(): number {
+    const { quota, sizeBytes = 0 } = this.store.revisions ?? {};
+    return Math.max(0, (quota?.sizeBytes ?? Infinity) - sizeBytes);
+  }
+
   /** The times of the store's revisions. */
   get marks(): readonly TimeMark[] {
     return this.#state.records.of(revisionTimes).marks;

@@ -52,6 +52,8 @@ export interface RoleContext {
   readonly hasNetwork?: boolean | undefined;
   /** Makes the value that a new leader proposes before any request, and that every read at this leader sees. */
   readonly firstValue?: (() => Uint8Array) | undefined;
+  /** Whether a leader passes a request to the learner of its node, in place of proposing it. */
+  readonly isForLearner?: ((request: Uint8Array) => boolean) | undefined;
 }
 
 /** Nodes that join a running cluster. */

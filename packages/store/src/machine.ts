@@ -48,7 +48,7 @@ export class KeyValueMachine implements StateMachine {
   }
 
   /** The present revision and the oldest one that can be read; undefined for a store without revisions. */
-  get revisions(): Pick<Revisions, "current" | "compacted"> | undefined {
+  get revisions(): Pick<Revisions, "current" | "compacted" | "quota" | "sizeBytes"> | undefined {
     return this.#store instanceof PlainStore ? undefined : this.#store.contents.revisions;
   }
 

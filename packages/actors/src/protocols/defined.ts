@@ -15,7 +15,7 @@ import {
   type SnapshotPart,
 } from "@synod/protocol/internal";
 import { leavingBacking, type Front } from "@synod/driver/internal";
-import { firstEntryOf, newInterference, timeEntryFor } from "@synod/machines/internal";
+import { firstEntryOf, isRequestForExecutor, newInterference, timeEntryFor } from "@synod/machines/internal";
 import type { ActorContext, HostedProtocol, Part } from "./hosted.ts";
 import { replicationOf } from "./replica.ts";
 
@@ -42,6 +42,7 @@ export function hosted<Message extends AnyMessage, Entry extends Message, Delive
         hasNetwork,
         digest,
         firstValue: timeSource && (() => firstEntryOf(addressOf("proposer", node), timeSource)),
+        isForLearner: timeSource && isRequestForExecutor,
         newInterference: () => newInterference(newMachine()),
       });
       const part = { role: machine, backing: backingOf(definition, role, settings, machine, context) };

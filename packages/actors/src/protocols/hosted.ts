@@ -17,7 +17,13 @@ import type {
 } from "@synod/protocol";
 import type { Joiners, ProtocolOptions, Service } from "@synod/protocol/internal";
 import type { Backing, Host, ReplicationOptions } from "@synod/driver";
-import { entryCodec, RoleActor, type Front, type SnapshotRefusal } from "@synod/driver/internal";
+import {
+  entryCodec,
+  RoleActor,
+  type DispatcherOptions,
+  type Front,
+  type SnapshotRefusal,
+} from "@synod/driver/internal";
 import type { MachineError, StateMachine, TimeSource } from "@synod/machines/internal";
 import type { Log, SnapshotStore, StorageError } from "@synod/storage";
 import type { Codec } from "@synod/wire";
@@ -35,6 +41,8 @@ export interface ActorContext {
   readonly facts?: MemberFacts | undefined;
   /** The time and randomness that a leader writes to the log for defined machines. */
   readonly timeSource?: TimeSource | undefined;
+  /** Present if the state machine is the store with defined machines. */
+  readonly executing?: Pick<DispatcherOptions, "executor" | "after" | "notify"> | undefined;
   /** Makes replicas compare their states, in protocols with a leader. */
   readonly comparing?: { readonly intervalMs: number; readonly trustedNode?: number | undefined } | undefined;
   /** Opens the store for the role's snapshots. Called at most once. */

@@ -8,8 +8,8 @@ import {
   type Response,
 } from "@synod/protocol";
 import type { ReplicaTraits, SnapshotPart } from "@synod/protocol/internal";
-import { DueProposals, Replication, type Front } from "@synod/driver/internal";
-import { Replica } from "@synod/machines";
+import { Dispatcher, DueProposals, Replication, type Front, type ReplicationOptions } from "@synod/driver/internal";
+import { Replica, StoreWithMachines } from "@synod/machines/internal";
 import type { ActorContext } from "./hosted.ts";
 
 /** @typeParam Message the messages of the protocol, including those that the replica sends */
@@ -30,6 +30,8 @@ export function replicationOf<Message, Entry>(
     members,
     facts,
     comparing,
+    executing,
+    random,
     snapshotBytes,
     hasNetwork,
   }: ActorContext,
@@ -53,8 +55,26 @@ export function replicationOf<Message, Entry>(
         propose: (to: number, command: Uint8Array) =>
           front.send(addressOf("proposer", to), { kind: "Request", sequence: ++sequence, command }),
       };
+    const newDispatcher: ReplicationOptions<Message, Entry>["newDispatcher"] =
+      executing && machine instanceof StoreWithMachines
+        ? (parts) =>
+            new Dispatcher({
+              ...parts,
+              ...executing,
+              node,
+              replica,
+              machine,
+              nowMs,
+              random,
+              leader: () => learner.leader ?? 0,
+              members: () => facts?.all ?? [],
+              // The protocols that run machines have both messages.
+              send: (message) => front.send(addressOf("proposer", node), message as Request),
+            })
+        : undefined;
     return new Replication({
       ...front,
+      newDispatcher,
       learner,
       replica,
       snapshots: openSnapshots(),

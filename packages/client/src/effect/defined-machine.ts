@@ -2,7 +2,8 @@
 import { InvalidInput, type MachineDefinition } from "@synod/machines";
 import * as Effect from "effect/Effect";
 import type * as Stream from "effect/Stream";
-import type { AnswerOf, InputOf, NamesOf, QueryOf, SchemaOf } from "../machines/types.ts";
+import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "@synod/machines/internal";
+import type { QueryOf } from "../machines/types.ts";
 import { isFailure, type Failure, type Reading } from "./call.ts";
 import { streamOf } from "./stream.ts";
 

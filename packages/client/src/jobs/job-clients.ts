@@ -1,7 +1,6 @@
 /** The queues and schedules of one cluster object. */
 import { queues, schedules } from "@synod/machines/internal";
 import { setImmediate } from "node:timers";
-import { resultOf } from "../base/routine.ts";
 import type { MachineClients } from "../machines/machine-clients.ts";
 import type { Connection } from "../session/connection.ts";
 import type { Link } from "./link.ts";
@@ -32,11 +31,10 @@ export class JobClients {
     const connection = this.#connect();
     const { session, time, generation } = connection;
     this.#link = {
-      session,
+      session: session.stayAtLeader(),
       time,
       isClosed: () => connection.isClosed,
       generation,
-      requireRunning: (machine, signal) => resultOf(this.#machines.callsOf(machine).requireVersion(1, { signal })),
       soon: (run) => void setImmediate(run),
     };
     return this.#link;

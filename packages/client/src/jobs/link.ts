@@ -1,10 +1,10 @@
 /** What workers and schedules need of a cluster. It consists of routines, so that the simulator runs the same code as programs. */
-import { encodeMachineCommand, encodeMachineQuery, readOutcome, readQueryReply } from "@synod/machines/internal";
-import type { MachineDefinition, Outcome, SeenAnswer } from "@synod/machines/internal";
+import { encodeCommand, encodeQuery, nothingKnown, readOutcome } from "@synod/machines/internal";
+import type { AnswerOf, InputOf, MachineDefinition, Outcome } from "@synod/machines/internal";
+import type { ByteReader } from "@synod/wire";
 import { lasting } from "../base/admission.ts";
 import { answerTo, type Routine } from "../base/routine.ts";
 import type { Time } from "../base/time.ts";
-import type { AnswerOf, InputOf } from "../machines/types.ts";
 import type { Session } from "../session/session.ts";
 
 export interface Link {
@@ -13,8 +13,6 @@ export interface Link {
   readonly isClosed: () => boolean;
   /** Changes when the cluster is restored or recovered. Missing if a worker cannot outlive its cluster. */
   readonly generation?: (() => number | undefined) | undefined;
-  /** Waits until the cluster runs a machine, which a new cluster does after a moment. Throws the reason if it does not. */
-  readonly requireRunning: (machine: MachineDefinition, signal: AbortSignal) => Routine<void>;
   /** Calls back after the work that is ready now, so that one command reports all jobs that end together. */
   readonly soon: (run: () => void) => void;
 }
@@ -35,7 +33,7 @@ export function* command<Machine extends MachineDefinition, Name extends keyof M
 ): Routine<AnswerOf<Machine["commands"][Name]>> {
   const outcome = yield* answerTo<Outcome>((resolve, reject) =>
     session.submitCommand(
-      (call) => encodeMachineCommand(call, { machine: machine.name, name, input }),
+      (call) => encodeCommand(call, { machine: machine.name, version: machine.version, name, input }),
       readOutcome,
       resolve,
       reject,
@@ -56,19 +54,19 @@ export function* until<Machine extends MachineDefinition, Name extends keyof Mac
   select: (answer: AnswerOf<Machine["queries"][Name]>) => Selected | undefined,
   signal: AbortSignal,
 ): Routine<Selected> {
-  for (let seen: SeenAnswer | undefined; ;) {
-    const reply = yield* answerTo<ReturnType<typeof readQueryReply>>((resolve, reject) =>
-      session.submitQuery(
-        (call) => encodeMachineQuery(call, { ...query, machine: query.machine.name }, seen),
-        readQueryReply,
-        resolve,
-        reject,
-        { ...lasting(signal), isPatient: seen !== undefined },
-      ),
+  const call = { ...query, machine: query.machine.name, version: query.machine.version };
+  const read = (reply: ByteReader): readonly [id: number, Outcome | undefined] => [
+    reply.integer("id"),
+    reply.remaining === 0 ? undefined : readOutcome(reply),
+  ];
+  for (let known = nothingKnown; ;) {
+    const options = { ...lasting(signal), isPatient: known !== nothingKnown };
+    const [id, outcome] = yield* answerTo<ReturnType<typeof read>>((resolve, reject) =>
+      session.submitQuery((writer) => encodeQuery(writer, call, known), read, resolve, reject, options),
     );
-    const selected = reply.outcome && select(answerOf(reply.outcome));
+    const selected = outcome && select(answerOf(outcome));
     if (selected !== undefined) return selected;
-    seen = reply;
+    known = id;
   }
 }
 

@@ -1,5 +1,7 @@
 /** A job queue as programs use it. */
-import { jobLimits, outputOf, requireJobSettings, requireText, requireWhole } from "@synod/machines/internal";
+import { decodeData, defaultJobSettings, newJob } from "@synod/machines/internal";
+import type { AddedJob, JobOptions, NewJobOptions } from "@synod/machines/internal";
+import { outputOf, requireJobSettings, requireText, requireWhole } from "@synod/machines/internal";
 import type { DeadLetterPage, JobSettings, queues, StandardSchema, TakenJob } from "@synod/machines/internal";
 import { randomUUID } from "node:crypto";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
@@ -9,26 +11,10 @@ import { requireWanted } from "../base/shared-call.ts";
 import { promiseOf } from "../base/routine.ts";
 import type { ClientOf } from "../machines/types.ts";
 import { closeDeadlineOf, reporterOf, requireDone, requireFunction, textOf, type CloseOptions } from "./handlers.ts";
-import { decodeData, encodeData } from "./job-data.ts";
 import type { Link } from "./link.ts";
 import { WorkerLoop } from "./worker-loop.ts";
 
-/** The options of a job. A queue can have its own defaults for them. */
-export interface JobOptions {
-  /** The job does not start before this many milliseconds have passed; 0 by default. */
-  readonly delayMs?: number | undefined;
-  /** After this many failed or lost attempts, the job becomes a dead letter; 5 by default. */
-  readonly attempts?: number | undefined;
-  /** The shortest pause after the first failed attempt; 1000 by default. It doubles with each attempt, up to an hour. */
-  readonly backoffMs?: number | undefined;
-  /** How long an `id` still counts as a duplicate after its job is completed; 10 minutes by default. */
-  readonly keepIdMs?: number | undefined;
-}
-
-export interface AddOptions extends JobOptions, CallOptions {
-  /** The job is not added if the queue has this id already. So a call with an id can be repeated after a timeout. */
-  readonly id?: string | undefined;
-}
+export interface AddOptions extends NewJobOptions, CallOptions {}
 
 /** The limits of a queue, and the defaults for its jobs. */
 export interface QueueOptions<Data = unknown, Input = Data> extends JobOptions {
@@ -63,12 +49,6 @@ export interface QueueWorker extends AsyncDisposable {
   close(options?: CloseOptions): Promise<void>;
 }
 
-export interface AddedJob {
-  readonly id: string;
-  /** True if nothing was added, because the queue has this id already. */
-  readonly isDuplicate: boolean;
-}
-
 export type JobCounts = Readonly<Record<"waiting" | "delayed" | "active" | "dead", number>>;
 
 export interface DeadLetter<Input> {
@@ -101,8 +81,7 @@ export class Queue<Data, Input = Data> {
   ) {
     requireText("queue", name);
     requireKnown("queue", options, queueOptions);
-    const { schema, delayMs = 0, attempts = 5, backoffMs = 1000, keepIdMs = 600_000 } = options;
-    const { maxJobs = 1_000_000, maxBytes = jobLimits.sizeBytes / 2 } = options;
+    const { schema, ...given } = options;
     if (schema !== undefined && typeof schema?.["~standard"]?.validate !== "function") {
       throw new TypeError("schema: expected a Standard Schema; for Effect, use Schema.toStandardSchemaV1");
     }
@@ -110,25 +89,22 @@ export class Queue<Data, Input = Data> {
     this.#client = client;
     this.#link = link;
     this.#schema = schema;
-    this.#defaults = { delayMs, attempts, backoffMs, keepIdMs, maxJobs, maxBytes };
+    this.#defaults = {
+      ...defaultJobSettings,
+      ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
+    };
     requireJobSettings(this.#defaults);
   }
 
   /** Resolves when the job is stored. Rejects with QueueFull, InvalidInput, or as clients do. */
   async add(data: Input, options: AddOptions = {}): Promise<AddedJob> {
     requireKnown("add", options, addOptions);
-    const defaults = this.#defaults;
-    const { id = randomUUID(), delayMs = defaults.delayMs, attempts = defaults.attempts, ...rest } = options;
-    const {
-      backoffMs = defaults.backoffMs,
-      keepIdMs = options.id === undefined ? 0 : defaults.keepIdMs,
-      ...call
-    } = rest;
-    const job = { ...defaults, queue: this.name, id, data: encodeData(data), delayMs, attempts, backoffMs, keepIdMs };
+    const { id, delayMs, attempts, backoffMs, keepIdMs, ...call } = options;
+    const job = newJob(this.name, data, { id, delayMs, attempts, backoffMs, keepIdMs }, randomUUID, this.#defaults);
     const result = this.#schema?.["~standard"].validate(data);
     // Only an asynchronous schema is awaited, so that jobs are stored in the order of the calls.
     if (result !== undefined) outputOf("then" in result ? await result : result, `the queue ${this.name}`);
-    return { id, isDuplicate: !(await this.#client.add(job, call)) };
+    return { id: job.id, isDuplicate: !(await this.#client.add(job, call)) };
   }
 
   /**

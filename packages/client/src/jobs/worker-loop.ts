@@ -69,7 +69,6 @@ export class WorkerLoop {
   #extendedAt = 0;
   #hasWaiting = false;
   #isWatching = false;
-  #isMachineRunning = false;
   #changed = new Wait();
   #stopTicks: (() => void) | undefined;
   /** Fires when the worker takes no more jobs. */
@@ -205,8 +204,6 @@ export class WorkerLoop {
     const query = { machine: queues, name: "hasWaiting", input: this.#settings.queue } as const;
     this.#isWatching = true;
     try {
-      if (!this.#isMachineRunning) yield* this.#link.requireRunning(queues, signal);
-      this.#isMachineRunning = true;
       this.#hasWaiting = yield* until(this.#link, query, (hasWaiting) => hasWaiting || undefined, signal);
     } catch (failure) {
       yield* this.#recover(failure, signal);

@@ -1,7 +1,9 @@
 /** The clients of a cluster's defined machines. They share one session, which sends nothing else. */
-import type { MachineDefinition } from "@synod/machines";
+import { encodeRemoval, readOutcome, requireText, type MachineDefinition } from "@synod/machines/internal";
+import type { CallOptions } from "../base/admission.ts";
+import { queryOptions, requireKnown } from "../base/known-options.ts";
 import type { Connection } from "../session/connection.ts";
-import { MachineCalls } from "./machine-calls.ts";
+import { answerOf, MachineCalls, type MachineSession } from "./machine-calls.ts";
 import type { ClientOf } from "./types.ts";
 
 export class MachineClients {
@@ -24,11 +26,24 @@ export class MachineClients {
 
   callsOf(machine: MachineDefinition): MachineCalls {
     if (typeof machine?.commands !== "object") throw new TypeError("machine: expected the result of defineMachine");
-    this.#connection ??= this.#connect();
-    this.#connection.requireLeader("defined machines", "give them the time");
-    const calls = this.#calls.get(machine) ?? new MachineCalls(machine, this.#connection);
+    const calls = this.#calls.get(machine) ?? new MachineCalls(machine, this.#connected());
     this.#calls.set(machine, calls);
     return calls;
+  }
+
+  /** Deletes the state and timers of a machine whose code the nodes no longer have. Resolves with false if it has none. */
+  async remove(name: string, options?: CallOptions): Promise<boolean> {
+    requireText("name", name);
+    requireKnown("removeMachine", options, queryOptions);
+    const session = this.#connected();
+    this.#connection?.requireAdministration();
+    return answerOf(await session.command((call) => encodeRemoval(call, name), readOutcome, options)) === true;
+  }
+
+  #connected(): MachineSession {
+    this.#connection ??= this.#connect();
+    this.#connection.requireLeader("defined machines", "run them");
+    return this.#connection.session.stayAtLeader();
   }
 }
 

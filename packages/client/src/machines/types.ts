@@ -1,29 +1,6 @@
 /** The type of a machine's client, as it follows from the machine's definition. */
-import type { MachineDefinition, StandardSchema } from "@synod/machines";
+import type { AnswerOf, InputOf, MachineDefinition, NamesOf, SchemaOf } from "@synod/machines/internal";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
-
-/** The input of a function, as a list of parameters: optional if the function takes none, or accepts `undefined`. */
-export type InputOf<Run, Schema> = [Schema] extends [StandardSchema<infer Input, unknown>]
-  ? AsParameter<Input>
-  : Run extends (state: never, ...rest: infer Rest) => unknown
-    ? Rest extends readonly []
-      ? [input?: undefined]
-      : [Rest[0]] extends [never]
-        ? [input?: undefined]
-        : AsParameter<Rest[0]>
-    : never;
-
-type AsParameter<Input> = undefined extends Input ? [input?: Input] : [input: Input];
-
-export type AnswerOf<Run> = Run extends (...parameters: never) => infer Answer ? Answer : never;
-
-export type SchemaOf<Machine extends MachineDefinition, Name> = Name extends keyof Machine["inputs"]
-  ? Machine["inputs"][Name]
-  : undefined;
-
-/** The names that are written in a definition. */
-export type NamesOf<Functions> = keyof { [Name in keyof Functions as string extends Name ? never : Name]: true } &
-  keyof Functions;
 
 export interface QueryOf<Input extends readonly unknown[], Answer> {
   /** Reads without writing to the log, linearizably unless `staleMs` is set. */

@@ -89,6 +89,12 @@ export class Session implements HostedActor<ServiceMessage> {
     this.#commands.wake();
   }
 
+  /** Makes this a session for the calls of machines, whose executor is on the leader's node. */
+  stayAtLeader(): this {
+    this.#target.staysAtLeader = true;
+    return this;
+  }
+
   /** The number of unanswered calls. */
   get outstanding(): number {
     return this.#commands.waiting.open + this.#queries.waiting.open;
@@ -307,7 +313,9 @@ export class Session implements HostedActor<ServiceMessage> {
   #sendQueries(batch: Batch, now: number): void {
     stamp(batch, ++this.#tickets, now);
     // A replica that must answer gets the read index itself, which saves a round trip.
-    if (this.#options.learner !== undefined) batch.staleMs ??= 0;
+    if (this.#options.learner !== undefined && !this.#target.staysAtLeader) batch.staleMs ??= 0;
+    // The leader confirms each poll of a subscription, so its answers never go back.
+    if (batch.isPatient && this.#target.staysAtLeader) batch.staleMs = undefined;
     // A repeated read keeps its number, because an answer to an earlier attempt is also recent enough.
     if (batch.sequence === 0) {
       batch.sequence = batch.ticket;

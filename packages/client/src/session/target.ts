@@ -46,6 +46,8 @@ export class Target {
   /** Whether no answer was missing since the last redirect. */
   #isRedirected = false;
   #redirects = 0;
+  /** Whether only the leader's node can answer, as for calls of machines. */
+  staysAtLeader = false;
   #redirectsUntil = 0;
 
   /**
@@ -89,7 +91,7 @@ export class Target {
 
   /** The node whose learner answers a read that a leader has confirmed. */
   get learner(): number {
-    return this.#onlyLearner ?? this.#learnerNode;
+    return this.staysAtLeader ? nodeOf(this.proposer) : (this.#onlyLearner ?? this.#learnerNode);
   }
 
   /**
@@ -97,7 +99,7 @@ export class Target {
    * client stays with its choice while it answers, so that its answers do not go back in time.
    */
   get replica(): number {
-    if (this.#onlyLearner !== undefined) return this.#onlyLearner;
+    if (this.staysAtLeader || this.#onlyLearner !== undefined) return this.learner;
     const nodes = this.#reachable;
     if (!nodes.includes(this.#replicaNode)) this.#replicaNode = this.#any(nodes, this.#learnerNode);
     return this.#replicaNode;
@@ -105,7 +107,7 @@ export class Target {
 
   /** The same for reads that accept any age. They stay with the named replica if it is only too old for other reads. */
   anyAgeReplica(now: number): number {
-    const isAsked = this.#onlyLearner === undefined && now >= this.#isSilentUntil;
+    const isAsked = !this.staysAtLeader && this.#onlyLearner === undefined && now >= this.#isSilentUntil;
     return isAsked && this.#reachable.includes(this.#namedReplica) ? this.#namedReplica : this.replica;
   }
 

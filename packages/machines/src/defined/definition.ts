@@ -1,18 +1,37 @@
 /** `defineMachine`: a state machine as plain functions, from which the types of its client are inferred. */
+import type { AddedJob, NewJobOptions } from "../jobs/new-job.ts";
 import type { StandardSchema } from "../standard-schema.ts";
+import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./inferred.ts";
 import { registerDefinition } from "./registry.ts";
 
-/** What a command gets from the log. It is the same on all replicas. */
-export interface CommandContext<CommandName extends string = string> {
-  /** When the leader received the command, in milliseconds since 1970. It never goes back. */
+/** The third argument of a query. */
+export interface QueryContext {
+  /** The leader's clock, in milliseconds since 1970. It never goes back. */
   readonly now: number;
+}
+
+/** The third argument of a command. All that it does with it takes effect together with its changes, or not at all. */
+export interface CommandContext<CommandName extends string = string> extends QueryContext {
   /** Like `Math.random`. It is not suitable for secrets. */
   readonly random: () => number;
   /** `after(1000).close(input)` runs the command `close` once, at least a second later. It returns the timer's id. */
   readonly after: (delayMs: number) => { readonly [Name in CommandName]: (input?: unknown) => number };
   /** Cancels a timer, unless it has run. An id as a string, such as the key of an object, cancels nothing. */
   readonly cancel: (timer: number) => void;
+  /** `queue("mails").add(data)` adds a job. */
+  readonly queue: <Data>(name: string) => { readonly add: (data: Data, options?: NewJobOptions) => AddedJob };
+  /** `machine(seats).hold(input)` runs a command of another machine, and returns its answer. */
+  readonly machine: <Other extends MachineDefinition>(other: Other) => CommandsOf<Other>;
 }
+
+/** The key of a further function of a context, with which the queues set a failed timer again. */
+export const setTimerOf = Symbol.for("synod.setTimerOf");
+
+export type CommandsOf<Machine extends MachineDefinition> = {
+  readonly [Name in NamesOf<Machine["commands"]>]: (
+    ...input: InputOf<Machine["commands"][Name], SchemaOf<Machine, Name>>
+  ) => AnswerOf<Machine["commands"][Name]>;
+};
 
 type Schemas = Readonly<Record<string, StandardSchema>>;
 type OutputOf<Schema> = Schema extends StandardSchema<unknown, infer Output> ? Output : never;
@@ -27,32 +46,32 @@ export type ErrorClasses = Readonly<Record<string, new (...parameters: never) =>
 export interface MachineOptions<State, Commands, Queries, Inputs, Errors, OldState> {
   /** Identifies the machine in its cluster. */
   readonly name: string;
-  /** A whole number from 1. Increase it whenever a command would lead to another state or answer than before. */
+  /** A whole number from 1. Increase it when the form of the state changes, or callers depend on the new code. */
   readonly version: number;
   /** Creates the state before the first command: an object, array, map or set of plain data. */
   readonly initial: () => State;
   /**
-   * Functions `(state, input, context)` that change the state in place, and return an answer. They must be synchronous and
-   * deterministic. If one throws, nothing has changed, and the caller gets the error.
+   * Functions `(state, input, context)` that change the state in place, and return an answer. They must be synchronous.
+   * If one throws, nothing has changed, and the caller gets the error.
    */
   readonly commands: Commands;
-  /** Functions `(state, input)` that only read. */
+  /** Functions `(state, input, context)` that only read. */
   readonly queries?: Queries;
-  /** A Standard Schema for the input of a command or query with the same name. Replicas check it before the call. */
+  /** A Standard Schema for the input of a command or query with the same name. It is checked before the call. */
   readonly inputs?: Inputs;
   /** The classes of errors that callers can recognise with `instanceof`. */
   readonly errors?: Errors;
-  /** The version before this one. Nodes run it until all members have this one. */
+  /** The version before this one. Its `migrate` converts older states, and it gives `migrate` its type. */
   readonly previous?: { readonly initial: () => OldState; readonly url: string | undefined };
-  /** Converts the state of `previous`. By default, the state stays as it is. */
-  readonly migrate?: (state: OldState) => NoInfer<State>;
+  /** Converts the state of the earlier version `from`. By default, the state stays as it is. */
+  readonly migrate?: (state: OldState, from: number) => NoInfer<State>;
 }
 
 /** A machine for `Cluster.start({ machines })` and `cluster.clientOf()`. */
 export interface MachineDefinition<
   State = unknown,
   Commands = Readonly<Record<string, (state: never, input: never, context: never) => unknown>>,
-  Queries = Readonly<Record<string, (state: never, input: never) => unknown>>,
+  Queries = Readonly<Record<string, (state: never, input: never, context: never) => unknown>>,
   Inputs = Schemas,
   Errors = ErrorClasses,
 > {
@@ -66,7 +85,7 @@ export interface MachineDefinition<
   readonly inputs: Inputs;
   readonly errors: Errors;
   readonly previous: MachineDefinition | undefined;
-  readonly migrate: ((state: never) => State) | undefined;
+  readonly migrate: ((state: never, from: number) => State) | undefined;
 }
 
 /** Without `migrate`, the next version gets the old state as it is. */
@@ -75,7 +94,7 @@ type NeededMigration<OldState, State> = [OldState] extends [State] ? unknown : {
 type Nothing = Record<never, never>;
 
 /**
- * Defines a state machine that a cluster runs beside its store. Worker threads import the module again, so call this at
+ * Defines a state machine that a cluster runs beside its store. The executor's thread imports the module again, so call this at
  * the top level of a module.
  *
  * @example
@@ -101,7 +120,7 @@ export function defineMachine<
   module: { readonly url?: string },
   options: MachineOptions<State, Commands, Queries, Inputs, Errors, OldState> & {
     readonly commands: Readonly<Record<CommandName, unknown>>;
-    readonly queries?: Functions<State, NoInfer<Inputs>, []>;
+    readonly queries?: Functions<State, NoInfer<Inputs>, [context: QueryContext]>;
   } & NoInfer<NeededMigration<OldState, State>>,
 ): MachineDefinition<State, Commands, Queries, Inputs, Errors> {
   if (options === undefined) throw new TypeError("defineMachine: expected import.meta, and then the options");
@@ -138,7 +157,7 @@ function faultOf(definition: MachineDefinition): string | undefined {
     if (typeof schema?.["~standard"]?.validate === "function") continue;
     return `inputs.${each}: expected a Standard Schema; for Effect, use Schema.toStandardSchemaV1`;
   }
-  if (previous === undefined) return migrate && "migrate needs previous, the definition of the version before";
+  if (previous === undefined) return undefined;
   const isEarlier = previous.name === name && previous.version < version;
   return isEarlier ? undefined : `previous: expected a definition of ${name} with a version below ${version}`;
 }

@@ -1,14 +1,50 @@
 /** Carries an error of a command or query to its caller, with its class, message and fields. */
 import { messageOf } from "@synod/replica/internal";
 import { ByteWriter } from "@synod/wire";
+import { QueueFull } from "../jobs/limits.ts";
 import { InvalidInput } from "../standard-schema.ts";
 import type { ErrorClasses } from "./definition.ts";
 import { setProperty } from "../data/plain-data.ts";
 import { writeValue } from "../data/value-bytes.ts";
 
-const alwaysKnown: ErrorClasses = { InvalidInput, RangeError, TypeError, SyntaxError, ReferenceError, URIError };
+/** A command, query or migration has not ended by itself. It has changed nothing. */
+export class CallAborted extends Error {
+  override readonly name = "CallAborted";
+  readonly _tag = "CallAborted";
+  readonly machine: string;
+  /** The name of the command or query. */
+  readonly call: string;
+  /** What it ran out of, or `exit` if it ended its thread. */
+  readonly reason: "time" | "memory" | "stack" | "exit";
 
-/** The error as plain data. An error of a class that the definition does not list keeps its name. */
+  constructor(cause: Pick<CallAborted, "machine" | "call" | "reason"> & Readonly<Record<"detail" | "frames", string>>) {
+    const { machine, call, reason, detail, frames } = cause;
+    super(`${call} of the machine ${machine} was aborted, and has changed nothing: ${detail}`);
+    [this.machine, this.call, this.reason] = [machine, call, reason];
+    this.stack = `${this.name}: ${this.message}\n${frames}`;
+  }
+}
+
+/** A command has changed nothing, because the machines would have outgrown the quota. */
+export class QuotaExceeded extends Error {
+  override readonly name = "QuotaExceeded";
+  readonly _tag = "QuotaExceeded";
+}
+
+/** Their stacks say nothing that their messages do not. */
+const refusals: ErrorClasses = { InvalidInput, QueueFull, QuotaExceeded };
+const alwaysKnown: ErrorClasses = {
+  ...refusals,
+  CallAborted,
+  RangeError,
+  TypeError,
+  SyntaxError,
+  ReferenceError,
+  URIError,
+};
+const maxFramesLength = 2000;
+
+/** The error as plain data. One of a class that the definition does not list keeps its name and its stack, because it may be a bug. */
 export function describeError(thrown: unknown, errors: ErrorClasses): unknown {
   if (!(thrown instanceof Error)) return { name: "Error", message: messageOf(thrown), fields: {} };
   const classes = Object.entries({ ...alwaysKnown, ...errors });
@@ -16,21 +52,22 @@ export function describeError(thrown: unknown, errors: ErrorClasses): unknown {
   for (let each: unknown = thrown; each !== null && type === undefined; each = Object.getPrototypeOf(each)) {
     type = classes.find(([, { prototype }]) => prototype === each)?.[0];
   }
-  // The field `stack` contains paths of the replica's machine.
-  const fields = Object.entries(thrown).filter(([key, value]) => key !== "stack" && isPlain(value));
-  return { type, name: String(thrown.name), message: String(thrown.message), fields: Object.fromEntries(fields) };
+  // The user's module may have another copy of Synod's classes than the executor.
+  type ??= Object.keys(refusals).find((name) => name === Object(thrown)._tag);
+  const isExpected = type !== undefined && (Object.hasOwn(errors, type) || Object.hasOwn(refusals, type));
+  const frames = isExpected ? undefined : /^ +at [^]*/m.exec(String(thrown.stack))?.[0].slice(0, maxFramesLength);
+  const fields = Object.fromEntries(Object.entries(thrown).filter(([key, value]) => key !== "stack" && isPlain(value)));
+  return { type, name: String(thrown.name), message: String(thrown.message), fields, frames };
 }
 
 /** The class's constructor does not run, because its arguments are not known. */
 export function errorFrom(described: unknown, errors: ErrorClasses): Error {
-  const { type, name, message, fields } = Object(described);
+  const { type, name, message, fields, frames } = Object(described);
   const classes = new Map(Object.entries({ ...alwaysKnown, ...errors }));
-  // A replica's thread may have two copies of this class, and names only one. Its reply must not change, because digests include it.
-  const isInvalidInput = fields?._tag === "InvalidInput" && Array.isArray(fields.issues);
-  const Class = classes.get(type) ?? (isInvalidInput ? InvalidInput : Error);
-  const error: Error = Reflect.construct(Error, [String(message)], Class);
+  const error: Error = Reflect.construct(Error, [String(message)], classes.get(type) ?? Error);
   for (const [key, value] of Object.entries(Object(fields))) setProperty(error, key, value);
   if (error.name !== name) Object.defineProperty(error, "name", { value: name, writable: true, configurable: true });
+  if (typeof frames === "string") error.stack = `${name}: ${message}\n${frames}`;
   return error;
 }
 

@@ -1,5 +1,6 @@
 /** The machine of all job queues of a cluster. */
-import { defineMachine } from "../defined/definition.ts";
+import { defineMachine, setTimerOf } from "../defined/definition.ts";
+import { decodeData } from "./job-data.ts";
 import { jobLimits, QueueFull, requireText, requireWhole } from "./limits.ts";
 import { newQueue, Steps, type Lease, type QueueContext, type Queues } from "./queue-state.ts";
 import type { Stage, StoredJob, StoredQueue } from "./queue-state.ts";
@@ -63,6 +64,7 @@ export const queues = defineMachine(import.meta, {
     work,
     retry: (state, name: JobName, context: QueueContext) =>
       change(state, name, context, ["dead"], (steps, job) => {
+        if (name.queue.startsWith(timerQueueOf(""))) return setTimerAgain(steps, job, context);
         job.attempt = 0;
         steps.wake(job);
       }),
@@ -74,6 +76,7 @@ export const queues = defineMachine(import.meta, {
     forget: (state, name: JobName, context: QueueContext) =>
       change(state, name, context, ["completed"], (steps, job) => steps.remove(job)),
     expire,
+    buryTimer,
   },
   queries: {
     counts(state, name: string) {
@@ -187,6 +190,44 @@ function expire(state: Queues, input: Pick<WorkerReport, "queue" | "lease">, con
     const job = queue.jobs.get(id);
     if (job !== undefined) steps.fail(job, "its worker died, or did not reach the cluster within visibilityTimeoutMs");
   }
+}
+
+/** The queue whose dead letters are the failed timers of a machine. Their data have `command` and `input`. */
+export function timerQueueOf(machine: string): string {
+  return `synod/timers/${machine}`;
+}
+
+/** The executor calls this for a timer that has failed. */
+function buryTimer(
+  state: Queues,
+  timer: Readonly<Record<"machine" | "id" | "data" | "error", string>>,
+  context: QueueContext,
+): void {
+  const [name, { data }] = [timerQueueOf(timer.machine), timer];
+  requireText("data", data, Infinity);
+  const steps = new Steps(state, state.byName.get(name) ?? newQueue(name), context);
+  // A machine that was removed begins again with the same ids.
+  let id = String(timer.id);
+  while (steps.queue.jobs.has(id)) id += "+";
+  const job: StoredJob = {
+    id,
+    data,
+    attempts: 1,
+    backoffMs: 0,
+    keepIdMs: 0,
+    attempt: 1,
+    stage: "waiting",
+    place: 0,
+    error: "",
+  };
+  steps.add(job, 0);
+  steps.fail(job, String(timer.error).slice(0, jobLimits.errorLength));
+}
+
+function setTimerAgain(steps: Steps, job: StoredJob, context: QueueContext): void {
+  const { command, input } = Object(decodeData(job.data));
+  Reflect.get(context, setTimerOf)(steps.queue.name.slice(timerQueueOf("").length), command, input);
+  steps.remove(job);
 }
 
 /** Changes a job if it is in one of these stages, and returns whether it was. */

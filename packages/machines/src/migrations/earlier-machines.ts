@@ -76,7 +76,9 @@ export class EarlierMachines {
     try {
       const change = new Change();
       const before = change.view(old?.state);
-      const state = change.asState(before === undefined ? initial() : migrate ? migrate(before as never) : before);
+      const state = change.asState(
+        before === undefined ? initial() : migrate ? migrate(before as never, undefined as never) : before,
+      );
       const kept = old ?? new MachineState(version, state);
       kept.commit(change);
       this.#states.set(name, Object.assign(kept, { version, state }));

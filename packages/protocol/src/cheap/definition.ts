@@ -41,7 +41,7 @@ export const definition: ProtocolDefinition<Message, Entry, Delivery, Configurat
   }),
   newRole(role, configuration, context) {
     if (role !== "proposer") return multi.newRole(role, configuration, context);
-    return new Proposer(configuration, context.node, context.random, context.firstValue);
+    return new Proposer(configuration, context.node, context.random, context);
   },
   // A main that lacks slots could otherwise remove the only main that has them.
   replicaOf: (configuration) => ({ ...multi.replicaOf?.(configuration), needsOwnSnapshot: true }),

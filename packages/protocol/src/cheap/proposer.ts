@@ -6,9 +6,15 @@ import { Reserve } from "./reserve.ts";
 
 export class Proposer extends MultiProposer {
   /** @param node a main, because auxiliaries have no proposer */
-  constructor(configuration: Configuration, node: number, random: Random, firstValue?: ProposerParts["firstValue"]) {
+  constructor(
+    configuration: Configuration,
+    node: number,
+    random: Random,
+    { firstValue, isForLearner }: ProposerParts = {},
+  ) {
     super(configuration, node, random, {
       firstValue,
+      isForLearner,
       newRoster: (membership, answered) => new Reserve(configuration, membership, answered),
     });
   }

@@ -50,10 +50,10 @@ export const definition: ProtocolDefinition<Message, Entry, Delivery, Configurat
   rolesOf: () => roles,
   joiners: { roles, highestNode: identities },
   accessOf: ({ nodes }) => ({ ...leaderAccess(nodes), staleReads: true, requestBytes: limits.largeValueBytes }),
-  newRole(role, configuration, { node, random, clock, firstValue, hasNetwork: isThrifty = false }) {
+  newRole(role, configuration, { node, random, clock, firstValue, isForLearner, hasNetwork: isThrifty = false }) {
     switch (role) {
       case "proposer":
-        return new Proposer({ ...configuration, isThrifty }, node, random, { clock, firstValue });
+        return new Proposer({ ...configuration, isThrifty }, node, random, { clock, firstValue, isForLearner });
       case "acceptor":
         return new Acceptor({ ...configuration, isThrifty }, node, clock);
       case "learner":

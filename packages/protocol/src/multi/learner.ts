@@ -93,6 +93,9 @@ export class Learner
         return this.#heartbeat(message, out);
       case "ReadAt":
         return this.#readAt(message, out);
+      case "Request":
+        if (from === addressOf("proposer", this.#node)) out.deliver.push({ kind: "request", request: message.command });
+        return;
       case "StaleRead":
         return this.#staleReads?.take(from, message, out);
       case "Chosen":
@@ -110,7 +113,7 @@ export class Learner
 
   tick(out: Output): void {
     this.#catchingUp.tick(this.#delivered, this.#known, out);
-    this.#staleReads?.tick(this.#leader, out);
+    this.#staleReads?.tick(this.leader, out);
   }
 
   get quietTicks(): number {
@@ -128,7 +131,7 @@ export class Learner
   }
 
   flush(out: Output): void {
-    if (this.#staleReads?.isWanted === true) this.#staleReads.flush(this.#leader, out);
+    if (this.#staleReads?.isWanted === true) this.#staleReads.flush(this.leader, out);
   }
 
   status(): RoleStatus {
@@ -194,11 +197,11 @@ export class Learner
 
   /** The learner beside the leader gets each chosen value at once anyway. */
   woke(): void {
-    if (this.#leader !== this.#node) this.#staleReads?.woke();
+    if (this.leader !== this.#node) this.#staleReads?.woke();
   }
 
   /** The current leader, as far as this learner knows, or 0. */
-  get #leader(): number {
+  get leader(): number {
     return ballotOwner(this.#commit.ballot, this.#configuration.identities);
   }
 

@@ -44,6 +44,7 @@ export interface ProposerParts {
   readonly clock?: Clock;
   /** See `RoleContext`. */
   readonly firstValue?: (() => Value) | undefined;
+  readonly isForLearner?: ((request: Value) => boolean) | undefined;
 }
 
 export class Proposer implements RoleMachine<Message, Entry, Delivery> {
@@ -57,6 +58,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   readonly #newRoster: NewRoster;
   readonly #clock: Clock | undefined;
   readonly #firstValue: ProposerParts["firstValue"];
+  readonly #isForLearner: ProposerParts["isForLearner"];
   readonly #leases: Leasing | undefined;
   readonly #clocks: ClockWatch | undefined;
   /** The grants for the ballot with which it leads or last led. */
@@ -89,6 +91,7 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
     this.#newRoster = newRoster ?? (() => everyMember(configuration.identities));
     this.#clock = clock;
     this.#firstValue = firstValue;
+    this.#isForLearner = parts.isForLearner;
     this.#leases = leasing(configuration.lease, clock);
     this.#clocks = this.#leases && new ClockWatch(this.#leases);
     const first = firstMemberships(configuration);
@@ -223,6 +226,8 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
   #request(from: Address, request: Request, out: Output): void {
     if (this.#leadership === undefined && this.#preparation === undefined) {
       out.send.push({ to: from, message: this.#refusal(request.sequence) });
+    } else if (this.#isForLearner?.(request.command) === true) {
+      out.send.push({ to: addressOf("learner", this.#node), message: request });
     } else if (!this.#queue.add({ client: from, sequence: request.sequence }, request.command)) {
       out.send.push({ to: from, message: { kind: "Overloaded", sequence: request.sequence } });
     }

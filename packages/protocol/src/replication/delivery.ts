@@ -31,6 +31,12 @@ export interface ReadDelivery {
   readonly query: Uint8Array;
 }
 
+/** A request that the leader of this node has not proposed, because the host runs it first. */
+export interface RequestDelivery {
+  readonly kind: "request";
+  readonly request: Uint8Array;
+}
+
 /** Asks the host to send a part of its newest snapshot to another learner. */
 export interface ServeDelivery {
   readonly kind: "serve";
@@ -82,6 +88,7 @@ export interface ClockDelivery {
 export type ReplicaDelivery =
   | ChosenDelivery
   | ReadDelivery
+  | RequestDelivery
   | ServeDelivery
   | PartDelivery
   | SnapshotDelivery
@@ -108,6 +115,8 @@ export interface ReplicatedLearner<Message, Entry, Delivery> {
   rewind?(slot: Slot): void;
   /** Whether it lacks slots that are known to be chosen. */
   readonly isBehind?: boolean;
+  /** The current leader, as far as it knows, or 0. */
+  readonly leader?: number;
   /** A write has answered a client that waits for changes. */
   woke?(): void;
 }

@@ -48,7 +48,6 @@ export abstract class JobPerson extends ProcessPerson {
       time: process.time,
       isClosed: () => false,
       // Calls that come before the machine has begun are refused, and the worker repeats them.
-      requireRunning: (_machine, signal) => pause(link, 50, signal),
       soon: (run) => this.surroundings.after(0, () => process.isOver || run()),
     };
     return link;

@@ -1,7 +1,7 @@
 /** The calls that simulated clients make of a defined machine, and the check that their answers are linearizable. */
 import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "@synod/client/internal";
 import type { HistoryEvent } from "@synod/linearizability";
-import { encodeMachineCommand, encodeMachineQuery, readOutcome, readQueryReply } from "@synod/machines/internal";
+import { encodeCommand, encodeQuery, readOutcome, readQueryReply } from "@synod/machines/internal";
 import type { MachineDefinition } from "@synod/machines/internal";
 import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
 import type { Randomness } from "../base/randomness.ts";
@@ -72,7 +72,7 @@ export function machineWorkload<Machine extends MachineDefinition>(
       const isCommand = Object.hasOwn(commands, name);
       // The test may change the input after this.
       const bytes = new ByteWriter(64);
-      (isCommand ? encodeMachineCommand : encodeMachineQuery)(bytes, { machine, name, input });
+      (isCommand ? encodeCommand : encodeQuery)(bytes, { machine, name, input });
       const readCommand = (reply: ByteReader) => ({
         slots: slotsOf(crc32c(bytes.view()), crc32c(reply.source, reply.offset, reply.endOffset)),
         outcome: readOutcome(reply, errors),

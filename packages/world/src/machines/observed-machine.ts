@@ -1,5 +1,11 @@
 /** The store with a defined machine on one node. It reports each run of the user's code, with everything that it has led to. */
-import { callKind, readOutcome, readPlainData, StoreWithMachines, utf8Text } from "@synod/machines/internal";
+import {
+  machineCallKind as callKind,
+  readOutcome,
+  readPlainData,
+  StoreWithMachines,
+  utf8Text,
+} from "@synod/machines/internal";
 import type { KeyValueMachine, MachineDefinition, Recent, Timer, TimeSource } from "@synod/machines/internal";
 
 import { ByteReader, ByteWriter } from "@synod/wire";

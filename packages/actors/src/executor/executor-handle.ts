@@ -1,0 +1,147 @@
+/** The thread of an executor, seen from the thread of its replica. It replaces a thread that is stuck or has ended. */
+import type { ExecutorLink } from "@synod/driver/internal";
+import { builtInMachines, messageOf, stepKind } from "@synod/machines/internal";
+import type { Abort, Need, Turn, TurnResult } from "@synod/machines/internal";
+import { errorCode } from "@synod/storage/internal";
+import { clearInterval, setInterval } from "node:timers";
+import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
+import type { DefinitionsModule } from "../control.ts";
+import { startWorker } from "../worker-script.ts";
+import { framesOf } from "./frames.ts";
+import { progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
+
+export const defaultCallLimitMs = 10_000;
+/** `initial` and `migrate` may take this many times as long. */
+const beginFactor = 12;
+/** Looks are counted in place of time, so that a process that was paused aborts nothing. */
+const lookMs = 50;
+
+export interface ExecutorOptions {
+  readonly node: number;
+  readonly modules: readonly DefinitionsModule[];
+  readonly callLimitMs: number;
+  /** Keeps this thread in its event loop until the returned function is called. */
+  readonly expect: () => () => void;
+  readonly notify: (notice: string) => void;
+  /** Called with the machines that it can run, whenever these change. */
+  readonly hasCode: (code: readonly Need[]) => void;
+}
+
+interface Thread {
+  readonly worker: Worker;
+  readonly port: MessagePort;
+  readonly progress: Float64Array;
+}
+
+export class ExecutorHandle implements ExecutorLink {
+  code: readonly Need[] = [];
+  readonly #options: ExecutorOptions;
+  #thread: Thread | undefined;
+  #starting: PromiseWithResolvers<void> | undefined;
+  /** Ends the turn that the thread has. */
+  #done: ((outcome: TurnResult | Abort) => void) | undefined;
+  #looking: NodeJS.Timeout | undefined;
+  /** The count of steps at the last look, and for how long it has been the same. */
+  #seen = { count: 0, forMs: 0 };
+
+  constructor(options: ExecutorOptions) {
+    this.#options = options;
+    this.#setCode(builtInMachines.map(({ name, version }) => ({ machine: name, version })));
+  }
+
+  /** Rejects if a module cannot be imported. A node without machines of its own starts the thread only when a queue needs it. */
+  async start(): Promise<void> {
+    if (this.#options.modules.length === 0) return;
+    this.#starting = Promise.withResolvers();
+    this.#thread = this.#spawn();
+    await this.#starting.promise.finally(this.#options.expect());
+  }
+
+  run(turn: Turn, done: (outcome: TurnResult | Abort) => void): void {
+    // The learner has started again, and its predecessor's turn is still under way.
+    if (this.#done !== undefined) this.#end(this.#thread, "exit", "its learner has stopped");
+    const arrived = this.#options.expect();
+    this.#done = (outcome) => {
+      this.#done = undefined;
+      done(outcome);
+      arrived();
+    };
+    // Nothing looks after a thread that has ended between two turns, so this turn must report that.
+    if (this.#thread === undefined && !turn.isFresh)
+      return queueMicrotask(() => this.#end(undefined, "exit", "its thread ended between two calls"));
+    try {
+      (this.#thread ??= this.#spawn()).port.postMessage(turn);
+    } catch (failure) {
+      return queueMicrotask(() => this.#end(this.#thread, "exit", messageOf(failure)));
+    }
+    this.#looking ??= setInterval(() => this.#look(), lookMs);
+  }
+
+  close(): void {
+    this.#end(this.#thread, "exit", "its node has stopped");
+    clearInterval(this.#looking);
+  }
+
+  #spawn(): Thread {
+    const { node, modules, notify } = this.#options;
+    const { port1: port, port2 } = new MessageChannel();
+    const progress = new Float64Array(new SharedArrayBuffer(8 * progressField.end));
+    const workerData: ExecutorSettings = { modules, port: port2, progress };
+    const options = { name: `node ${node} executor`, workerData, transferList: [port2] };
+    const thread = {
+      worker: startWorker({ name: "executor-thread", beside: import.meta.url }, options),
+      port,
+      progress,
+    };
+    thread.worker.on("error", (failure) => {
+      if (errorCode(failure) === "ERR_WORKER_OUT_OF_MEMORY") return this.#end(thread, "memory", "it ran out of memory");
+      this.#starting?.reject(failure);
+      this.#end(thread, "exit", messageOf(failure));
+    });
+    thread.worker.on("exit", (code) => this.#end(thread, "exit", `it ended its thread with the code ${code}`));
+    port.on("message", (message: ExecutorMessage) => {
+      if (thread !== this.#thread) return;
+      if ("notice" in message) return notify(message.notice);
+      if ("failure" in message) return this.#end(thread, "exit", messageOf(message.failure));
+      this.#setCode("code" in message ? message.code : message.result.code);
+      if ("result" in message) this.#done?.(message.result);
+      else this.#starting?.resolve();
+    });
+    return thread;
+  }
+
+  #setCode(code: readonly Need[]): void {
+    const isSame =
+      code.length === this.code.length && code.every(({ version }, at) => version === this.code[at]?.version);
+    if (!isSame) this.#options.hasCode((this.code = code));
+  }
+
+  #look(): void {
+    const thread = this.#thread;
+    if (thread === undefined || this.#done === undefined)
+      return void (clearInterval(this.#looking), (this.#looking = undefined));
+    const [count = 0, kind = stepKind.none] = thread.progress;
+    const forMs = count === this.#seen.count ? this.#seen.forMs + lookMs : 0;
+    const limitMs = this.#options.callLimitMs * (kind === stepKind.begin ? beginFactor : 1);
+    const isOverdue = forMs >= limitMs && this.#seen.forMs < limitMs;
+    this.#seen = { count, forMs };
+    if (!isOverdue) return;
+    if (kind !== stepKind.none) void this.#abort(thread, count, limitMs);
+  }
+
+  async #abort(thread: Thread, count: number, limitMs: number): Promise<void> {
+    const frames = await framesOf(thread.worker);
+    if (thread.progress[progressField.count] !== count) return;
+    this.#end(thread, "time", `it ran for more than ${limitMs} ms (callLimitMs)`, frames);
+  }
+
+  #end(thread: Thread | undefined, reason: Abort["reason"], detail: string, frames = ""): void {
+    if (thread !== this.#thread) return;
+    this.#thread = undefined;
+    this.#starting?.reject(new Error(`the thread for machines could not start: ${detail}`));
+    void thread?.worker.terminate();
+    thread?.port.close();
+    const [kind = stepKind.none, first = 0, second = 0] = thread?.progress.subarray(progressField.step) ?? [];
+    this.#done?.({ step: kind === stepKind.none ? undefined : [kind, first, second], reason, detail, frames });
+  }
+}

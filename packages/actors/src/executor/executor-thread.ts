@@ -1,0 +1,56 @@
+/** The script of an executor's thread. It is the only thread of a node that runs the code of machines. */
+import { Executor, messageOf, stepKind, type Turn } from "@synod/machines/internal";
+import { performance } from "node:perf_hooks";
+import { getHeapStatistics } from "node:v8";
+import { workerData } from "node:worker_threads";
+import { importDefinitions } from "../definitions.ts";
+import { progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
+
+/** The objects of machines may take this share of the heap. The rest is for the drafts of a large command, a new base, and a migration. */
+const heapShare = 1 / 4;
+
+const { modules, port, progress }: ExecutorSettings = workerData;
+const tell = (message: ExecutorMessage): void => port.postMessage(message);
+
+const executor = new Executor(await importDefinitions(modules), {
+  // The user's module may replace these.
+  wallClock: Date.now,
+  nowMs: performance.now.bind(performance),
+  random: Math.random,
+  heapBytes: getHeapStatistics().heap_size_limit * heapShare,
+  enter(kind, first, second) {
+    progress[progressField.count] = (progress[progressField.count] ?? 0) + 1;
+    progress[progressField.isRunning] = kind;
+    if (kind === stepKind.none) return;
+    progress[progressField.step] = kind;
+    progress[progressField.step + 1] = first;
+    progress[progressField.step + 2] = second;
+  },
+});
+
+let reported = "";
+
+/** Such as the rejection of a promise that a command has started. It cannot have changed a machine. */
+function reportStray(failure: unknown): void {
+  const what =
+    failure instanceof Error
+      ? String(failure.stack).split("\n", 2).join(",").replaceAll(/\s+/g, " ")
+      : messageOf(failure);
+  if (what === reported) return;
+  reported = what;
+  tell({
+    notice: `a machine started work that failed after its call with ${what}; the call did not fail, so make that code synchronous`,
+  });
+}
+
+process.on("uncaughtException", reportStray).on("unhandledRejection", reportStray);
+port.on("message", (turn: Turn) => {
+  try {
+    const result = executor.turn(turn);
+    progress[progressField.step] = stepKind.none;
+    port.postMessage({ result } satisfies ExecutorMessage, [result.batch.buffer as ArrayBuffer]);
+  } catch (failure) {
+    tell({ failure });
+  }
+});
+tell({ code: executor.code });

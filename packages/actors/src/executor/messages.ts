@@ -1,0 +1,23 @@
+/** What passes between the thread of an executor and that of its replica. */
+import type { Need, TurnResult } from "@synod/machines/internal";
+import type { MessagePort } from "node:worker_threads";
+import type { DefinitionsModule } from "../control.ts";
+
+export interface ExecutorSettings {
+  readonly modules: readonly DefinitionsModule[];
+  /** Carries turns, and these messages. */
+  readonly port: MessagePort;
+  /** Shared memory, which can be read while the thread is stuck, and after it has ended. */
+  readonly progress: Float64Array;
+}
+
+/** How often a step has begun or ended; whether one runs; and the three numbers of this turn's last step. */
+export const progressField = { count: 0, isRunning: 1, step: 2, end: 5 } as const;
+
+export type ExecutorMessage =
+  /** It has imported the modules. */
+  | { readonly code: readonly Need[] }
+  | { readonly result: TurnResult }
+  | { readonly notice: string }
+  /** A turn has thrown this. */
+  | { readonly failure: unknown };

@@ -1,0 +1,169 @@
+/** The machines of an executor: their data, and the code that this node has for them. A machine begins or migrates at its first call. */
+import { messageOf, RefusalError, utf8 } from "@synod/replica/internal";
+import { ByteWriter, crc32c } from "@synod/wire";
+import { ValueWriter } from "../data/value-bytes.ts";
+import type { MachineDefinition } from "../defined/definition.ts";
+import { beginItem, readSummary, writeItem, type Item, type Summary } from "../journal/items.ts";
+import type { Need } from "./calls.ts";
+import { Machine, type Roots } from "./machine.ts";
+import { firstRoots, migratedRoots } from "./migration.ts";
+import type { Steps } from "./steps.ts";
+import { stepKind } from "./turn.ts";
+
+/** A machine whose data have the version of its code. */
+export interface Running {
+  readonly code: MachineDefinition;
+  readonly data: Machine;
+}
+
+export class Machines {
+  readonly #steps: Steps;
+  readonly #batch: ByteWriter;
+  readonly #notify: (notice: string) => void;
+  readonly #code = new Map<string, MachineDefinition>();
+  /** Why a version that this node has cannot begin. */
+  readonly #failures = new Map<string, string>();
+  readonly #loaded = new Map<string, Machine>();
+  /** The machines whose code this node lacks. */
+  readonly #foreign = new Map<string, Summary>();
+  readonly #running = new Map<string, Running>();
+
+  /** Only the executor in charge may let a machine begin or migrate. */
+  mayBegin = false;
+
+  /** @param batch gets the items of machines that begin or are removed */
+  constructor(code: readonly MachineDefinition[], steps: Steps, batch: ByteWriter, notify: (notice: string) => void) {
+    for (const each of code) this.#code.set(each.name, each);
+    this.#steps = steps;
+    this.#batch = batch;
+    this.#notify = notify;
+  }
+
+  get loaded(): Iterable<Machine> {
+    return this.#loaded.values();
+  }
+
+  get code(): readonly Need[] {
+    return Array.from(this.#code.values(), ({ name, version }) => ({ machine: name, version }));
+  }
+
+  get sizeBytes(): number {
+    let sum = 0;
+    for (const { sizeBytes } of this.#loaded.values()) sum += sizeBytes;
+    for (const { sizeBytes } of this.#foreign.values()) sum += sizeBytes;
+    return sum;
+  }
+
+  /** The machines that newer code has migrated, or whose timers wait for code that this node lacks. */
+  get outdated(): readonly Need[] {
+    const newer = [...this.#loaded.values()].filter(({ name, version }) => !this.has({ machine: name, version }));
+    const timed = [...this.#foreign].filter(([, { timers }]) => timers > 0);
+    return [
+      ...newer.map(({ name, version }) => ({ machine: name, version })),
+      ...timed.map(([machine, { version }]) => ({ machine, version })),
+    ];
+  }
+
+  dataOf(name: string): Machine | undefined {
+    return this.#loaded.get(name);
+  }
+
+  clear(): void {
+    for (const each of [this.#loaded, this.#foreign, this.#running]) each.clear();
+  }
+
+  /** Applies an item that another executor has written. Pieces of a base would only repeat what it has. */
+  follow({ kind, machine: name, body }: Item): void {
+    if (kind === "base" || kind === "remove") this.#forget(name);
+    if (kind === "base" && this.#code.has(name)) this.#loaded.set(name, new Machine(name, body));
+    const data = this.#loaded.get(name);
+    if (kind === "writes") data?.follow(body);
+    if (kind !== "summary") return;
+    const { version, sizeBytes, timers } = readSummary(body);
+    if (data === undefined) this.#foreign.set(name, { version, sizeBytes, timers });
+    else Object.assign(data, { version, sizeBytes });
+  }
+
+  /** The machine, if it can run a call without beginning or migrating. */
+  find({ machine, version }: Need): Running | undefined {
+    let running = this.#running.get(machine);
+    if (running === undefined) {
+      const [code, data] = [this.#code.get(machine), this.#loaded.get(machine)];
+      if (code !== undefined && code.version === data?.version) this.#running.set(machine, (running = { code, data }));
+    }
+    return running !== undefined && running.code.version >= version ? running : undefined;
+  }
+
+  /** Lets a machine begin or migrate, if it must. Returns the code that this node lacks for a call, if any. */
+  prepare(need: Need): Need | undefined {
+    if (this.find(need) !== undefined) return undefined;
+    const { machine } = need;
+    const [code, old] = [this.#code.get(machine), this.#loaded.get(machine)];
+    const version = Math.max(need.version, (old ?? this.#foreign.get(machine))?.version ?? 0);
+    if (code === undefined || code.version < version) return { machine, version };
+    this.#begin(code, old);
+    return this.prepare(need);
+  }
+
+  /** @throws RefusalError if this node lacks the code */
+  require(need: Need): Running {
+    const lacking = this.prepare(need);
+    const running = this.find(need);
+    if (running !== undefined) return running;
+    const advice = "no running node has its code; add it to the option machines of all nodes";
+    const { machine, version } = lacking ?? need;
+    throw new RefusalError(
+      `version ${version} of the machine ${machine} cannot run: ${this.#failures.get(machine) ?? advice}`,
+    );
+  }
+
+  /** Returns whether it had data. @throws RefusalError while this node has its code, because the next call would begin it anew */
+  remove(name: string): boolean {
+    if (this.#code.has(name) || this.#failures.has(name)) {
+      throw new RefusalError(`the nodes still have the machine ${name}; take it out of their option machines first`);
+    }
+    if (!this.#foreign.delete(name)) return false;
+    beginItem(this.#batch, "remove", name);
+    return true;
+  }
+
+  has({ machine, version }: Need): boolean {
+    return (this.#code.get(machine)?.version ?? 0) >= version;
+  }
+
+  #forget(name: string): void {
+    for (const each of [this.#loaded, this.#foreign, this.#running]) each.delete(name);
+  }
+
+  #begin(code: MachineDefinition, old: Machine | undefined): void {
+    const { name, version } = code;
+    const call = old === undefined ? "initial" : "migrate";
+    // `migrate` gets a copy, so that it changes nothing if it fails.
+    const roots = (): Roots =>
+      old === undefined
+        ? firstRoots(code)
+        : migratedRoots(code, new Machine(name, baseOf(old.roots).base).roots, old.version);
+    try {
+      const { base, sizeBytes } = this.#steps.run([stepKind.begin, crc32c(utf8(name)), version], name, call, () =>
+        baseOf(roots()),
+      );
+      const data = Object.assign(new Machine(name, base), { version, sizeBytes });
+      this.#loaded.set(name, data);
+      writeItem(this.#batch, "base", name, base);
+      data.summarize(this.#batch);
+    } catch (failure) {
+      const reason = `${call} failed: ${messageOf(failure)}; correct it, and start the nodes again`;
+      this.#failures.set(name, reason);
+      this.#notify(`version ${version} of the machine ${name} cannot begin: ${reason}`);
+      if (old !== undefined && code.previous !== undefined) this.#code.set(name, code.previous);
+      else this.#code.delete(name);
+    }
+  }
+}
+
+/** @throws TypeError if they are not plain data */
+function baseOf(roots: Roots): { readonly base: Uint8Array; readonly sizeBytes: number } {
+  const [value, base] = [new ValueWriter(roots), new ByteWriter()];
+  value.write(base, Infinity);
+  return { base: base.view(), sizeBytes: value.sizeBytes };
+}

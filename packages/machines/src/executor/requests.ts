@@ -1,0 +1,139 @@
+/** Runs the requests of clients, and the timers that are due. */
+import { beginDone, EntryHeader, messageOf, RefusalError, utf8, utf8Text } from "@synod/replica/internal";
+import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
+import { readValue } from "../data/value-bytes.ts";
+import { encodeData } from "../jobs/job-data.ts";
+import { queues, timerQueueOf } from "../jobs/queues.ts";
+import { writeReply } from "../journal/items.ts";
+import { machineCallKind, readCallName, type MachineCall } from "./calls.ts";
+import { copyOf, type Commands } from "./commands.ts";
+import type { Machines, Running } from "./machines.ts";
+import { writeAnswer, writeError } from "./outcome.ts";
+import { timerShare, type Quota } from "./quota.ts";
+import { replyWith } from "./replies.ts";
+import type { Steps } from "./steps.ts";
+import { Transaction } from "./transaction.ts";
+import { stepKind, type Step } from "./turn.ts";
+
+/** A command, the name of a machine to remove, or why the bytes are neither. */
+export type Call = MachineCall | string | DecodeError;
+
+export function isCommand(call: Call): call is MachineCall {
+  return typeof call !== "string" && !(call instanceof DecodeError);
+}
+
+export interface Request {
+  readonly header: EntryHeader;
+  readonly calls: readonly Call[];
+}
+
+/** The dispatcher has checked that it is a complete entry. */
+export function readRequest(entry: Uint8Array): Request {
+  const [header, all, one] = [new EntryHeader(), new ByteReader(entry, 4), new ByteReader(entry)];
+  header.read(all);
+  const calls: Call[] = [];
+  for (let at = header.commandsStart; at < header.commandsEnd; at = one.endOffset) {
+    one.resetWithin(all, at + 4, at + 4 + all.numbers.getUint32(at, true));
+    calls.push(readCall(one));
+  }
+  return { header, calls };
+}
+
+function readCall(call: ByteReader): Call {
+  try {
+    const kind = call.u8("kind");
+    if (kind === machineCallKind.removal) return utf8Text(call.text("machine"));
+    if (kind !== machineCallKind.command) return new RefusalError("a request for machines cannot have other commands");
+    const { machine, version, name } = readCallName(call);
+    return { machine, version, name, input: readValue(call) };
+  } catch (failure) {
+    if (failure instanceof DecodeError) return failure;
+    // Such as the SyntaxError of a malformed text.
+    return new RefusalError(messageOf(failure));
+  }
+}
+
+export interface RequestParts {
+  readonly machines: Machines;
+  readonly commands: Commands;
+  readonly steps: Steps;
+  readonly quota: Quota;
+  readonly notify: (notice: string) => void;
+}
+
+export class Requests {
+  readonly #parts: RequestParts;
+  readonly #reply = new ByteWriter();
+
+  constructor(parts: RequestParts) {
+    this.#parts = parts;
+  }
+
+  /** Runs the calls, and adds their reply to the batch. */
+  run({ header, calls }: Request, batch: ByteWriter): void {
+    const { session, sequence, count } = header;
+    const reply = this.#reply;
+    const request = session * 2 ** 20 + (sequence % 2 ** 20);
+    beginDone(reply, session, sequence, count);
+    calls.forEach((call, index) => replyWith(reply, () => this.#call(call, [stepKind.command, request, index])));
+    writeReply(batch, header, reply.view());
+  }
+
+  /** A timer that fails becomes a dead letter. */
+  runTimer(running: Running, id: number): void {
+    const { machines, commands, steps, notify } = this.#parts;
+    const { name } = running.data;
+    const { command, input } = running.data.roots[1].byId.get(id) ?? { command: "", input: undefined };
+    const withoutTimer = (): Transaction => {
+      const transaction = new Transaction();
+      transaction.timersOf(running.data).byId.delete(id);
+      return transaction;
+    };
+    let commit: () => void;
+    try {
+      commit = steps.run([stepKind.timer, crc32c(utf8(name)), id], name, command, () => {
+        const transaction = withoutTimer();
+        commands.run(transaction, running, command, copyOf(input));
+        return this.#prepare(transaction, name, command, timerShare);
+      });
+    } catch (failure) {
+      const [transaction, error] = [withoutTimer(), messageOf(failure)];
+      const letter = { machine: name, id: String(id), data: encodeData({ command, input }, Infinity), error };
+      commands.run(transaction, machines.require({ machine: queues.name, version: 0 }), "buryTimer", letter);
+      commit = transaction.prepare(() => undefined);
+      notify(
+        `the timer ${command} of the machine ${name} failed, and is now a dead letter of the queue ${timerQueueOf(name)}: ${error}`,
+      );
+    }
+    commit();
+  }
+
+  #call(call: Call, step: Step): void {
+    const { machines, commands, steps } = this.#parts;
+    const reply = this.#reply;
+    if (call instanceof DecodeError) throw call;
+    if (typeof call === "string") return writeAnswer(reply, machines.remove(call));
+    const { machine, name, input } = call;
+    const [running, start] = [machines.require(call), reply.length];
+    let commit: () => void;
+    try {
+      commit = steps.run(step, machine, name, () => {
+        const transaction = new Transaction();
+        writeAnswer(reply, commands.run(transaction, running, name, input));
+        return this.#prepare(transaction, machine, name, 1);
+      });
+    } catch (thrown) {
+      reply.truncate(start);
+      return writeError(reply, thrown, running.code);
+    }
+    commit();
+  }
+
+  #prepare(transaction: Transaction, machine: string, command: string, share: number): () => void {
+    return transaction.prepare((growthBytes) => {
+      // Workers and schedules must go on, because they make room.
+      const makesRoom = machine.startsWith("synod/") && command !== "add" && command !== "define";
+      this.#parts.quota.admit(machine, growthBytes, makesRoom ? Infinity : share);
+    });
+  }
+}

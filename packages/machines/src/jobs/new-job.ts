@@ -1,0 +1,56 @@
+/** A job as a client or a command adds it. */
+import { encodeData } from "./job-data.ts";
+import { jobLimits } from "./limits.ts";
+import type { JobSettings, NewJob } from "./queues.ts";
+
+/** The options of a job. A queue can have its own defaults for them. */
+export interface JobOptions {
+  /** The job does not start before this many milliseconds have passed; 0 by default. */
+  readonly delayMs?: number | undefined;
+  /** After this many failed or lost attempts, the job becomes a dead letter; 5 by default. */
+  readonly attempts?: number | undefined;
+  /** The shortest pause after the first failed attempt; 1000 by default. It doubles with each attempt, up to an hour. */
+  readonly backoffMs?: number | undefined;
+  /** How long an `id` still counts as a duplicate after its job is completed; 10 minutes by default. */
+  readonly keepIdMs?: number | undefined;
+}
+
+export interface NewJobOptions extends JobOptions {
+  /** The job is not added if the queue has this id already. So a call with an id can be repeated after a timeout. */
+  readonly id?: string | undefined;
+}
+
+export interface AddedJob {
+  readonly id: string;
+  /** True if nothing was added, because the queue has this id already. */
+  readonly isDuplicate: boolean;
+}
+
+export const defaultJobSettings: JobSettings = {
+  delayMs: 0,
+  attempts: 5,
+  backoffMs: 1000,
+  keepIdMs: 600_000,
+  maxJobs: 1_000_000,
+  maxBytes: jobLimits.sizeBytes / 2,
+};
+
+/** @throws TypeError for an unknown option, or data that is not plain; RangeError if it is too large */
+export function newJob(
+  queue: string,
+  data: unknown,
+  options: NewJobOptions,
+  newId: () => string,
+  defaults = defaultJobSettings,
+): NewJob {
+  const { id = newId(), delayMs = defaults.delayMs, attempts = defaults.attempts, ...rest } = options;
+  const {
+    backoffMs = defaults.backoffMs,
+    keepIdMs = options.id === undefined ? 0 : defaults.keepIdMs,
+    ...unknown
+  } = rest;
+  for (const name in unknown) {
+    throw new TypeError(`add: there is no option ${name}; expected id, delayMs, attempts, backoffMs or keepIdMs`);
+  }
+  return { ...defaults, queue, id, data: encodeData(data), delayMs, attempts, backoffMs, keepIdMs };
+}
