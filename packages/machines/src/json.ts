@@ -2,7 +2,9 @@
  * Makes a state machine from plain functions, for small states. Commands and replies are JSON, and the state is plain
  * data.
  */
-import { ByteWriter } from "@synod/wire";
+import { ByteReader, ByteWriter } from "@synod/wire";
+import { Change } from "./data/change.ts";
+import { applyWrites } from "./data/writes.ts";
 import { encodeAnswer, readSent } from "./json-text.ts";
 import {
   isExhaustion,
@@ -15,7 +17,7 @@ import {
   utf8,
   type StateMachine,
 } from "@synod/replica/internal";
-import { Unfinished, UndoableState } from "./undoable.ts";
+import { decodeState, encodeState } from "./state.ts";
 
 /**
  * The parts of a state machine of your own. All of them must be deterministic: no clock, no randomness, nothing that
@@ -31,8 +33,7 @@ export interface JsonMachineOptions<State, Command, Reply, Query, Answer> {
   readonly version?: string;
   /**
    * Creates the state before the first command. It may contain objects, arrays, maps, sets, dates, strings and numbers
-   * of any kind, but no functions and no instances of your own classes. A map is safer than an object where clients
-   * choose the keys: an object has a `constructor` from the beginning.
+   * of any kind, but no functions and no instances of your own classes.
    */
   readonly initial: () => State;
   /**
@@ -42,12 +43,11 @@ export interface JsonMachineOptions<State, Command, Reply, Query, Answer> {
   readonly parse?: (json: unknown) => Command;
   /**
    * Applies a command: changes the state in place, and returns the reply. If it throws, the command is refused with
-   * that message, and the state is restored. If possible, throw before the first change, because restoring costs as
-   * much as a snapshot. If the reply is not JSON, the client gets an error, which says that the command has run.
+   * that message, and nothing changes. If the reply is not JSON, the client gets an error, which says that the command has run.
    */
   readonly apply: (state: State, command: Command) => Reply;
   /**
-   * Answers a query, and must not change the state. If it throws, the query is refused. By default, the answer is the
+   * Answers a query. What it changes is discarded. If it throws, the query is refused. By default, the answer is the
    * whole state.
    */
   readonly query?: (state: State, query: Query) => Answer;
@@ -65,42 +65,51 @@ export function jsonMachine<State, Command = unknown, Reply = unknown, Query = u
   const { name, version, initial, parse = trusted<Command>, apply, query } = options;
   requireSynchronous({ initial, parse, apply, query });
   // The first state is encoded now, so that an error appears at once, and not at the first snapshot, which may be much
-  // later.
-  const kept = new UndoableState<State, Command>(initial(), {
-    read: (bytes) => refusing(() => finished("parse", parse(readSent(bytes)))),
-    apply: (state, command) => finished("apply", apply(state, command)),
-  });
+  // later. It is in an array, because a root must be an object.
+  let root: [State] = [decodeState(encodeState(initial()))];
+  const viewOf = (change: Change): [State] => change.root(0) as [State];
+  const record = new ByteWriter();
   return {
     name,
     ...(version === undefined ? {} : { version }),
     apply(command, reply) {
       const bytes = command.raw(command.remaining, "JSON");
-      const answer = refusing(() => kept.apply(bytes));
+      const change = new Change([root]);
+      record.clear();
+      const answer = refusing(() => {
+        const [state] = viewOf(change);
+        const result = finished("apply", apply(state, finished("parse", parse(readSent(bytes)))));
+        change.write(record);
+        return result;
+      });
       try {
         encodeAnswer(reply, answer);
       } catch (failure) {
         if (isExhaustion(failure)) throw failure;
         throw new ReplyError(`its reply cannot be sent: ${messageOf(failure)}`);
+      } finally {
+        // The answer may contain views, which are right only until now.
+        if (record.length > 0) applyWrites([root], new ByteReader(record.memory, 0, record.length));
       }
     },
     query(question, reply) {
       const bytes = question.raw(question.remaining, "JSON");
       refusing(() => {
-        const { state } = kept;
+        const [state] = viewOf(new Change([root]));
         encodeAnswer(
           reply,
-          query === undefined ? state : finished("query", query(state, trusted<Query>(readSent(bytes)))),
+          query === undefined ? root[0] : finished("query", query(state, trusted<Query>(readSent(bytes)))),
         );
       });
     },
     // The properties keep the order in which they were added, because a machine may depend on this order. It is the
     // same on every node.
-    snapshot: () => cut(utf8(kept.encode())),
+    snapshot: () => cut(utf8(encodeState(root[0]))),
     restore(parts) {
       const reader = new PartsReader(parts);
       const bytes = reader.bytes("state");
       reader.end("snapshot");
-      kept.restore(textOf(bytes));
+      root = [decodeState(textOf(bytes))];
     },
   };
 }
@@ -123,7 +132,7 @@ function requireSynchronous(functions: Readonly<Record<string, unknown>>): void 
 function finished<Result>(name: string, result: Result): Result {
   if (!(result instanceof Promise)) return result;
   result.catch(() => undefined);
-  throw new Unfinished(`${name} ${asynchronous}`);
+  throw new TypeError(`${name} ${asynchronous}`);
 }
 
 /** The only place that trusts JSON without a check, when the machine has no `parse`. */

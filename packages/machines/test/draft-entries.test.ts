@@ -1,10 +1,10 @@
 import { expect, test, vi } from "vitest";
-import { Entries } from "../src/migrations/drafts/entries.ts";
+import { begin } from "./changes.ts";
 
 function draftOf(keys: readonly unknown[]) {
   const model = new Map(keys.map((key) => [key, 0]));
-  const view = vi.fn((value: unknown) => value);
-  return { model, view, draft: new Entries(new Map(model), { view, original: (value: unknown) => value } as never) };
+  const { change, draft } = begin(new Map(model));
+  return { model, view: vi.spyOn(change, "view"), draft };
 }
 
 test("evicting the oldest key again and again takes linear time", () => {
@@ -30,7 +30,7 @@ test("evicting again and again takes linear time, also if some keys stay", () =>
 
 test("after every sequence of five steps, new and running iterators give the keys of a Map", () => {
   const keys = ["a", NaN, undefined];
-  type Step = (map: Entries | Map<unknown, number>, running: Iterator<unknown>) => unknown;
+  type Step = (map: Map<unknown, number>, running: Iterator<unknown>) => unknown;
   const steps: Step[] = [
     ...keys.map(
       (key): Step =>
@@ -42,7 +42,8 @@ test("after every sequence of five steps, new and running iterators give the key
     (_, running) => running.next(),
   ];
   for (let number = 0; number < steps.length ** 5; number++) {
-    const { model, draft } = draftOf(keys);
+    const model = new Map(keys.map((key) => [key, 0]));
+    const { draft } = begin(new Map(model));
     const [expected, found] = [model, draft].map((map) => {
       const running = map.keys();
       const digits = number.toString(steps.length).padStart(5, "0");

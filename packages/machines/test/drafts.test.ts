@@ -4,9 +4,9 @@ import fc from "fast-check";
 import { inspect } from "node:util";
 import { expect, test, vi } from "vitest";
 import { Change } from "../src/data/change.ts";
-import { readValue, ValueWriter, writeValue } from "../src/data/value-bytes.ts";
-import { applyWrites } from "../src/data/writes.ts";
+import { readValue, ValueWriter } from "../src/data/value-bytes.ts";
 import { encodeState } from "../src/state.ts";
+import { applyRecord, begin, bytesOf, copyOf, run, viewOf } from "./changes.ts";
 
 const runs = { numRuns: 400, seed: 41 };
 
@@ -17,8 +17,9 @@ const newState = () => {
       ["a", shared],
       ["b", 2],
       [shared, [1]],
+      [{ count: 1 }, { count: 2 }],
     ]),
-    set: new Set<unknown>([1, shared, "b"]),
+    set: new Set<unknown>([1, shared, { count: 3 }, "b"]),
     list: [3, shared, 1, { count: 5 }] as unknown[],
     object: { a: shared, 7: 1, b: [] } as Record<string, unknown>,
     date: new Date(0),
@@ -31,6 +32,10 @@ const keyOf = (state: State, number: number): unknown => ["a", "b", "c", 1, stat
 const nameOf = (number: number): string => ["a", "b", "7", "3", "c"][number % 5] ?? "";
 const valueOf = (state: State, number: number): unknown =>
   [number, state.shared, { inner: state.list }, new Map([[state.shared, state.date]]), state.list[0]][number % 5];
+
+/** Changes an object that may have no other path than its position. */
+const count = (found: unknown): unknown =>
+  found instanceof Object && "count" in found ? (found.count = Number(found.count) + 1) : found;
 
 const steps: ((state: State, one: number, other: number) => unknown)[] = [
   (state, key, value) => state.map.set(keyOf(state, key), valueOf(state, value)).size,
@@ -53,6 +58,13 @@ const steps: ((state: State, one: number, other: number) => unknown)[] = [
   (state) => [Object.entries(state.object), { ...state.object }],
   (state) => (state.shared.count += 1),
   (state) => (state.shared = { count: state.shared.count }),
+  (state, at) => count([...state.set][at % 4]),
+  (state, at) => count([...state.map][at % 4]?.[at % 3]),
+  (state, at) => count(state.list[at % 4]),
+  (state, at) => state.map.set([...state.set][at % 4], [...state.map.keys()][at % 5]).size,
+  (state, at) => state.set.delete([...state.set][at % 4]),
+  (state, at) => state.set.add({ count: at, state }).size,
+  (state, length) => state.list.splice(0, length % 6),
   (state, ms) => state.date.setTime(state.date.getTime() + ms),
 ];
 
@@ -60,33 +72,12 @@ const commands = fc.array(fc.array(fc.tuple(fc.nat(steps.length - 1), fc.nat(19)
   maxLength: 6,
 });
 
-function begin<Root extends object>(root: Root) {
-  const change = new Change([root]);
-  const commit = (willChange?: (object: object) => void) => {
-    const writer = new ByteWriter();
-    const growth = change.write(writer);
-    const reader = new ByteReader(writer.view());
-    if (writer.length > 0) applyWrites([root], reader, willChange);
-    reader.end("record");
-    return growth;
-  };
-  return { draft: change.root(0) as Root, commit };
-}
-
-const viewOf = <Root extends object>(root: Root): Root => begin(root).draft;
-
-function bytesOf(value: unknown): Uint8Array {
-  const writer = new ByteWriter();
-  writeValue(writer, value);
-  return writer.take();
-}
-
 /** Contains the order of all entries, and which objects are the same. */
-const textOf = (value: unknown): string => encodeState(readValue(new ByteReader(bytesOf(value))));
+const textOf = (value: unknown): string => encodeState(copyOf(value));
 
 test("commands see and leave the same with drafts as with the objects themselves", () => {
   const check = fc.property(commands, (all) => {
-    const [real, kept] = [newState(), newState()];
+    const [real, kept, loaded] = [newState(), newState(), copyOf(newState())];
     for (const command of all) {
       const { draft, commit } = begin(kept);
       const before = encodeState(kept);
@@ -97,11 +88,107 @@ test("commands see and leave the same with drafts as with the objects themselves
         inspect(real, { depth: 5, breakLength: Infinity }),
       );
       expect(encodeState(kept)).toBe(before);
-      commit();
-      expect(encodeState(kept)).toBe(encodeState(real));
+      applyRecord(loaded, commit().record);
+      expect([encodeState(kept), encodeState(loaded)]).toEqual([encodeState(real), encodeState(real)]);
     }
   });
   fc.assert(check, runs);
+});
+
+test("a change on the views of another one is a savepoint", () => {
+  const check = fc.property(commands, fc.array(fc.nat(2), { minLength: 6 }), (all, ways) => {
+    const [real, kept] = [newState(), newState()];
+    const outer = begin(kept);
+    for (const [index, command] of all.entries()) {
+      const way = ["direct", "nested", "discarded"][ways[index] ?? 0];
+      const inner = begin(outer.draft);
+      for (const [step, one, other] of command) {
+        steps[step]?.(way === "direct" ? outer.draft : inner.draft, one, other);
+        if (way !== "discarded") steps[step]?.(real, one, other);
+      }
+      if (way === "nested") inner.commit();
+      expect(textOf(outer.draft)).toBe(encodeState(real));
+    }
+    expect(encodeState(kept)).toBe(encodeState(newState()));
+    outer.commit();
+    expect(encodeState(kept)).toBe(encodeState(real));
+  });
+  fc.assert(check, runs);
+});
+
+test("a record of this release keeps its meaning", () => {
+  const newRoot = () => ({ set: new Set([{ n: 1 }]), list: [1, 2, 3], date: new Date(0), bytes: Uint8Array.of(1, 2) });
+  const command = (root: ReturnType<typeof newRoot>): void => {
+    for (const member of root.set) Object.assign(member, { n: [member] });
+    root.set.clear();
+    root.list.splice(0, 1);
+    root.list.push(4);
+    root.date.setTime(5);
+    root.bytes[1] = 6;
+    Reflect.deleteProperty(root, "date");
+  };
+  const stored =
+    "03210020000b04000000646174650422000b03000000736574200109000000000123010020020b010000006e020522000b040000006c6973742003090100000002200309040000000722000b0400000064617465200409050000000622000b0500000062797465732005090100000006010000000600010000002002";
+  const [real, loaded] = [newRoot(), newRoot()];
+  command(real);
+  applyRecord(loaded, Buffer.from(stored, "hex"));
+  expect(loaded).toEqual(real);
+  expect(Buffer.from(run(newRoot(), command).record).toString("hex")).toBe(stored);
+});
+
+test("a command that writes nothing has no record, and a damaged record gives a state or an error", () => {
+  expect(run(newState(), (state) => [inspect(state), state.map.delete("none")]).record).toHaveLength(0);
+  const check = fc.property(commands, fc.nat(), fc.nat(40), (all, at, byte) => {
+    const { record } = run(newState(), (state) => all.flat().map(([step, ...two]) => steps[step]?.(state, ...two)));
+    record[at % record.length] = byte;
+    try {
+      applyRecord(newState(), record);
+    } catch (failure) {
+      expect([DecodeError, SyntaxError, TypeError].some((each) => failure instanceof each)).toBe(true);
+    }
+  });
+  fc.assert(check, runs);
+});
+
+test("a path may be longer than the stack is deep", () => {
+  type Link = { next?: Link; isLast?: true };
+  const last: Link = {};
+  let first = last;
+  for (let left = 30_000; left > 0; left--) first = { next: first };
+  run(first, (link) => {
+    let found = link;
+    while (found.next !== undefined) found = found.next;
+    found.isLast = true;
+  });
+  expect(last).toEqual({ isLast: true });
+});
+
+test("many objects keep their identity and show no trace, also frozen ones", () => {
+  const rows = Array.from({ length: 2000 }, (_, id) => (id % 2 === 0 ? { id } : Object.freeze({ id })));
+  for (const twice of [viewOf([...rows, ...rows]), copyOf([...rows, ...rows])]) {
+    expect(new Set(twice).size).toBe(rows.length);
+    expect(twice.slice(rows.length)).toEqual(rows);
+  }
+  expect(rows.flatMap((row) => Reflect.ownKeys(row))).toHaveLength(rows.length);
+});
+
+test("a view that outlives its command refuses writes, and a later command stores a copy of it", () => {
+  const kept = newState();
+  const earlier = begin(kept);
+  const { shared, list, map, set } = earlier.draft;
+  earlier.commit();
+  for (const write of [
+    () => (shared.count = 1),
+    () => list.pop(),
+    () => list.shift(),
+    () => map.clear(),
+    () => set.add(0),
+  ])
+    expect(write).toThrow("belongs to a command that has ended");
+  const ofQuery = viewOf(kept).shared;
+  ofQuery.count = 9;
+  run(kept, (state) => [state.list.push(shared, ofQuery), state.set.delete(shared), (state.shared.count = 2)]);
+  expect([kept.shared, kept.list.slice(-2), kept.set.size]).toEqual([{ count: 2 }, [{ count: 0 }, { count: 9 }], 4]);
 });
 
 test("a snapshot contains nothing of the commands that run while it is written", () => {

@@ -94,6 +94,18 @@ test("an initial state that cannot be saved is refused at once, with the place",
   );
 });
 
+test("a command has run even if its reply cannot be sent, and a query changes nothing", () => {
+  const machine = jsonMachine<number[], number | null>({
+    name: "list/1",
+    initial: () => Object.freeze([]) as never,
+    apply: (list, number) => (number === null ? list : (list.push(number), () => 1)),
+    query: (list) => list.pop(),
+  });
+  expect(() => applied(machine, 7)).toThrow("its reply cannot be sent: reply is a function");
+  machine.query(new ByteReader(Buffer.from("null")), new ByteWriter());
+  expect(applied(machine, null)).toEqual([7]);
+});
+
 describe("no command of a client stops a replica:", () => {
   const deep = (levels: number): string => "[".repeat(levels) + "]".repeat(levels);
   const machine = jsonMachine<Record<string, unknown>, { put: string; value: unknown }, unknown, string>({
@@ -113,12 +125,6 @@ describe("no command of a client stops a replica:", () => {
   };
 
   test.each<["apply" | "query", string, string]>([
-    ["query", '"constructor"', "reply is a function, which JSON cannot represent"],
-    [
-      "apply",
-      '{"put":"valueOf","value":1}',
-      "its reply cannot be sent: reply is a function, which JSON cannot represent",
-    ],
     ["apply", `{"put":"a","value":${deep(500)}}`, "it has more than 500 levels"],
     ["apply", '{"put":"a","value":{"__proto__":1}}', "it contains the key __proto__, which is not allowed"],
     ["apply", '{"put":"__proto__","value":{}}', "it contains the key __proto__, which is not allowed"],
@@ -126,6 +132,11 @@ describe("no command of a client stops a replica:", () => {
     ["query", "{", "it is not valid JSON: "],
   ])("%s %s", (how, json, message) => {
     expect(send(how, json)).toThrow(message);
+  });
+
+  test("the names of built-in methods are ordinary keys", () => {
+    expect(send("query", '"constructor"')).not.toThrow();
+    expect([1, 2].map((value) => applied(machine, { put: "valueOf", value }))).toEqual([null, 1]);
   });
 
   test("brackets in strings do not count as levels", () => {

@@ -1,9 +1,8 @@
 /** A command costs what it touches. These tests count the accesses to the state instead of measuring time. */
 import { ByteWriter } from "@synod/wire";
-import { describe, expect, test } from "vitest";
-import { LogTime } from "../src/defined/log-time.ts";
-import { MachineState, RunningMachine } from "../src/defined/running-machine.ts";
-import { defineMachine } from "../src/index.ts";
+import { describe, expect, test, vi } from "vitest";
+import { ValueWriter } from "../src/data/value-bytes.ts";
+import { begin, run } from "./changes.ts";
 
 type Entry = { count: number };
 type State = { map: Map<number, Entry>; object: Record<string, Entry>; array: Entry[] };
@@ -17,7 +16,7 @@ const uses: Record<string, (state: State) => unknown> = {
 };
 
 /** How often a command reaches into the state. Listing a collection counts once for each entry. */
-function accesses(size: number, command: (state: State) => unknown, isDuringSnapshot = false): number {
+function accesses(size: number, command: (state: State) => unknown, isDuringBase = false): number {
   let count = 0;
   const counted = <Target extends object>(target: Target, weight: number): Target =>
     new Proxy(target, {
@@ -35,29 +34,30 @@ function accesses(size: number, command: (state: State) => unknown, isDuringSnap
     object: counted(Object.fromEntries(entries().map((entry, id) => [`k${id}`, entry])), size),
     array: counted(entries(), size),
   };
-  const kept = new MachineState(1, state);
-  const code = defineMachine(import.meta, { name: "large", version: 1, initial: () => state, commands: { command } });
-  const parts = kept.snapshot();
-  // The snapshot has read the three collections, but not all of their entries.
-  if (isDuringSnapshot) while (count < 6 * size + 100) parts.next();
-  else parts.return?.();
+  const [base, writer] = [new ValueWriter(state), new ByteWriter()];
+  // The base has read the three collections, but not all of their entries.
+  if (isDuringBase) base.write(writer, 40 * size);
   count = 0;
-  new RunningMachine(code, kept, new LogTime()).command("command", undefined, new ByteWriter());
+  const { draft, commit } = begin(state);
+  command(draft);
+  commit(isDuringBase ? (object) => base.preserve(object) : undefined);
   return count;
 }
 
 describe.each(Object.entries(uses))("a command that uses %s", (_name, use) => {
-  const throwing = (state: State): never => {
-    use(state);
-    throw new Error("refused");
-  };
-
-  test("touches as much of a large state as of a small one, also if it throws", () => {
+  test("touches as much of a large state as of a small one", () => {
     expect(accesses(10, use)).toBeGreaterThan(0);
-    expect([accesses(1000, use), accesses(1000, throwing)]).toEqual([accesses(10, use), accesses(10, throwing)]);
+    expect(accesses(1000, use)).toBe(accesses(10, use));
   });
 
-  test("does not copy a collection that a snapshot has read already", () => {
+  test("does not copy a collection that a base has read already", () => {
     expect(accesses(5000, use, true)).toBeLessThan(100);
   });
+});
+
+test("a command that changes each member of a set reads the set a fixed number of times", () => {
+  const set = new Set(Array.from({ length: 500 }, () => ({ count: 0 })));
+  const passes = vi.spyOn(set, "keys");
+  run(set, (members) => members.forEach((member) => (member.count += 1)));
+  expect([passes.mock.calls.length, [...set].every(({ count }) => count === 1)]).toEqual([2, true]);
 });

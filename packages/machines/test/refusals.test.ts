@@ -7,7 +7,6 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { encodeOpen, jsonMachine, Replica, ReplyReader, RequestWriter, type StateMachine } from "../src/index.ts";
 import { encodeJson, encodeState, readJson } from "../src/internal.ts";
-import { thrownUnchanged } from "../src/rehearsal.ts";
 
 interface Item {
   count: number;
@@ -85,38 +84,6 @@ test("a command that throws after its first change changes nothing", () => {
   expect(outcome(machine, { id: "2", buyer: "bob", items: ["hat", "cup"] })).toBe(2);
 });
 
-test.for<[string, (state: { nested: object }) => unknown]>([
-  ["a copy of the state", (state) => structuredClone(state)],
-  ["a frozen object", (state) => Object.values(state.nested)],
-])("a command changes nothing if it reads %s, and gives all its errors one message", ([, read]) => {
-  const machine = jsonMachine<{ count: number; nested: object }, number | null>({
-    name: "wrapped/1",
-    initial: () => ({ count: 0, nested: { inner: {} } }),
-    apply(state, command) {
-      if (command === null) return void Object.freeze(state.nested);
-      try {
-        read(state);
-        state.count += 1;
-        throw new Error("too late");
-      } catch (cause) {
-        throw new Error("failed", { cause });
-      }
-    },
-  });
-  const before = stateOf(machine);
-  for (let time = 0; time < 3; time++) {
-    applied(machine, null);
-    expect([outcome(machine, 1), stateOf(machine)]).toEqual(["failed", before]);
-  }
-});
-
-test("a command that clones its input and reads frozen settings is still known to have changed nothing", () => {
-  const refuse = ({ max }: { readonly max: number }): never => {
-    throw new Error(`more than ${structuredClone({ max }).max}`);
-  };
-  expect(thrownUnchanged(Object.freeze({ max: 3 }), refuse)).toBe("more than 3");
-});
-
 test("replicas stay equal, whenever they started and whatever was refused", () => {
   const order = fc.record({
     id: fc.constantFrom("1", "2", "3", "4", "5", "6", "7"),
@@ -150,7 +117,7 @@ test("replicas stay equal, whenever they started and whatever was refused", () =
   );
 });
 
-describe("after a refused command, the next ones run on a copy first, with the same result:", () => {
+describe("a refused command leaves no trace, however it reaches the state:", () => {
   interface State {
     readonly list: { n: number }[];
     readonly byName: Map<string, { n: number }>;
@@ -160,7 +127,6 @@ describe("after a refused command, the next ones run on a copy first, with the s
     count: number;
   }
   const ways: Readonly<Record<string, (state: State) => unknown>> = {
-    "copies what no view can be copied of": ({ list, count }) => structuredClone(list).length + count,
     "looks at everything": ({ list, byName, names, since }) => [
       list.map(({ n }) => n).concat(list.length),
       [...byName].map(([name, { n }]) => name + n),

@@ -9,18 +9,21 @@ import { MapDraft, SetDraft } from "./drafts/collections.ts";
 import type { Draft, Drafts } from "./drafts/draft.ts";
 import { ObjectDraft } from "./drafts/object.ts";
 import { BytesDraft, DateDraft } from "./drafts/whole-values.ts";
+import { Numbering } from "./numbering.ts";
 import { isObject, kindOf, type Kind } from "./plain-data.ts";
 import { RecordWriter } from "./record-writer.ts";
 
 export class Change implements Drafts {
   readonly #roots: readonly object[];
-  /** The draft of each object of the state that the call has seen. */
-  readonly #drafts = new Map<object, Draft>();
-  /** The same by their views. Most calls never ask, so it is filled on demand. */
-  #byView: { readonly read: Map<object, Draft>; readonly later: Iterator<Draft, undefined> } | undefined;
+  /** The objects of the state that the call has seen, and their drafts in the same order. */
+  readonly #seen = new Numbering();
+  readonly #drafts: Draft[] = [];
+  /** Most calls never ask for the draft of a view, so this is filled on demand. */
+  #byView: Map<object, Draft> | undefined;
+  #isOpen = true;
 
   /** @param roots plain data, or the views of another change */
-  constructor(roots: readonly object[], _isQuery = false) {
+  constructor(roots: readonly object[]) {
     this.#roots = roots;
   }
 
@@ -33,16 +36,18 @@ export class Change implements Drafts {
 
   /**
    * Appends one record with all writes, or nothing if there are none. It changes no original: `applyWrites` does.
-   * Returns the estimated growth of memory in bytes, which is negative if the writes free some.
+   * Returns the estimated growth of memory in bytes, which is negative if the writes free some. From now on the views
+   * refuse writes, and they are right only until the record is applied.
    *
    * @throws TypeError if a new value is not plain data; nothing is appended then
    */
   write(writer: ByteWriter): number {
+    this.requireOpen();
+    this.#isOpen = false;
     const start = writer.length;
     const record = new RecordWriter(writer, this);
-    for (const draft of this.#drafts.values()) draft.number = -1;
     try {
-      for (const draft of this.#drafts.values()) draft.write(record);
+      for (const draft of this.#drafts) draft.write(record);
       return record.end();
     } catch (failure) {
       writer.truncate(start);
@@ -52,19 +57,26 @@ export class Change implements Drafts {
 
   view(value: unknown, parent: Draft | undefined, key: unknown): unknown {
     if (!isObject(value)) return value;
-    let draft = this.#drafts.get(value);
-    if (draft === undefined)
-      this.#drafts.set(value, (draft = new draftClasses[kindOf(value)](value as never, this, parent, key)));
+    const number = this.#seen.find(value);
+    if (number >= 0) return this.#drafts[number]?.view;
+    const draft = new draftClasses[kindOf(value)](value as never, this, parent, key);
+    this.#seen.add(value);
+    this.#drafts.push(draft);
     return draft.view;
   }
 
+  requireOpen(): void {
+    if (this.#isOpen) return;
+    throw new TypeError(
+      "this part of the state belongs to a command that has ended; keep none in a variable outside it",
+    );
+  }
+
   draftOf(view: object): Draft | undefined {
-    const { read, later } = (this.#byView ??= { read: new Map<object, Draft>(), later: this.#drafts.values() });
-    while (read.size < this.#drafts.size) {
-      const { value: draft } = later.next();
-      if (draft !== undefined) read.set(draft.view, draft);
-    }
-    return read.get(view);
+    const byView = (this.#byView ??= new Map());
+    for (let draft = this.#drafts[byView.size]; draft !== undefined; draft = this.#drafts[byView.size])
+      byView.set(draft.view, draft);
+    return byView.get(view);
   }
 }
 

@@ -7,10 +7,12 @@
  * The item of a container has only its kind. So nothing is recursive, and the remaining stack of a thread never decides
  * whether a value can be read.
  */
-import { exactText, writeText } from "@synod/replica/internal";
+import { writeText } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { ownBytes } from "./memory.ts";
+import { Numbering } from "./numbering.ts";
 import { fill, isObject, itemsOf, kindOf, kinds, newContainer, requirePlain, type Kind } from "./plain-data.ts";
+import { readText } from "./repeated-texts.ts";
 
 /** The tags below these are the kinds of objects. Those from 32 on belong to records. */
 const tag = { earlier: 8, whole: 9, number: 10, text: 11, illFormedText: 12, bigint: 13, firstConstant: 16 } as const;
@@ -19,10 +21,9 @@ const constants = [undefined, null, false, true, NaN];
 export class ItemWriter {
   /** The estimated memory of the objects that were written so far. */
   sizeBytes = 0;
-  #numbers: Map<object, number> | undefined;
-  /** The containers that were found. Those from `#begun` on have not been looked into. */
-  readonly #containers: object[] = [];
-  #begun = 0;
+  readonly #found = new Numbering();
+  /** The contents of the objects below this number were read. */
+  #read = 0;
 
   /** @throws TypeError if the value is not plain data */
   item(writer: ByteWriter, value: unknown): void {
@@ -31,16 +32,15 @@ export class ItemWriter {
   }
 
   protected object(writer: ByteWriter, object: object): void {
-    const numbers = (this.#numbers ??= new Map());
-    const number = numbers.get(object);
-    if (number !== undefined) {
+    const number = this.#found.find(object);
+    if (number >= 0) {
       writer.u8(tag.earlier);
       return writer.u32(number);
     }
     const kind = kindOf(object);
-    numbers.set(object, numbers.size);
+    this.#found.add(object);
     writer.u8(kinds.indexOf(kind));
-    if (kind !== "date" && kind !== "bytes") return void this.#containers.push(object);
+    if (kind !== "date" && kind !== "bytes") return;
     const [content] = this.#counted(object, kind);
     if (content instanceof Uint8Array) writer.bytes(content);
     else writePrimitive(writer, content);
@@ -48,18 +48,22 @@ export class ItemWriter {
 
   /** Writes the count of the next container, and returns its items, which must follow; undefined if none is left. */
   protected beginContainer(writer: ByteWriter): readonly unknown[] | undefined {
-    const container = this.#containers[this.#begun];
-    if (container === undefined) return undefined;
-    this.#begun += 1;
-    const items = this.#counted(container, kindOf(container));
-    writer.u32(items.length);
-    return items;
+    const { objects } = this.#found;
+    while (this.#read < objects.length) {
+      const object = objects[this.#read++] as object;
+      const kind = kindOf(object);
+      if (kind === "date" || kind === "bytes") continue;
+      const items = this.#counted(object, kind);
+      writer.u32(items.length);
+      return items;
+    }
+    return undefined;
   }
 
   /** Whether the contents of an object were read, so that its changes no longer matter. */
   protected hasRead(object: object): boolean {
-    const [numbers, last] = [this.#numbers, this.#containers[this.#begun - 1]];
-    return last !== undefined && (numbers?.get(object) ?? Infinity) <= (numbers?.get(last) ?? -1);
+    const number = this.#found.find(object);
+    return number >= 0 && number < this.#read;
   }
 
   protected itemsOf(object: object, kind: Kind): readonly unknown[] {
@@ -115,8 +119,10 @@ export class ItemReader {
   }
 
   fillContainers(): void {
+    if (this.#containers.length === 0) return;
+    const next = (): unknown => this.item();
     // The loop also fills containers that are found while it runs.
-    for (const container of this.#containers) fill(container, this.#onward().u32("count"), () => this.item());
+    for (const container of this.#containers) fill(container, this.#onward().u32("count"), next);
   }
 
   protected itemWith(found: number): unknown {
@@ -146,9 +152,9 @@ function readPrimitive(reader: ByteReader, found: number): unknown {
       reader.skip(8, "number");
       return reader.numbers.getFloat64(reader.offset - 8, true);
     case tag.text:
-      return exactText(reader.bytes("text"), "text", reader.offset);
+      return readText(reader);
     case tag.illFormedText:
-      return String(JSON.parse(exactText(reader.bytes("text"), "text", reader.offset)));
+      return String(JSON.parse(readText(reader)));
     case tag.bigint: {
       const [, minus, digits] = /^(-?)([\da-f]+)$/.exec(reader.text("bigint")) ?? invalid(reader, "a bigint");
       return minus === "" ? BigInt(`0x${digits}`) : -BigInt(`0x${digits}`);

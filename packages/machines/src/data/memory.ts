@@ -2,22 +2,24 @@
 import { isObject, kindOf, type Kind } from "./plain-data.ts";
 
 const emptyBytes: Readonly<Record<Kind, number>> = {
-  object: 40,
+  object: 56,
   bare: 184,
   array: 48,
-  map: 184,
-  set: 152,
-  date: 112,
-  bytes: 192,
+  map: 216,
+  set: 184,
+  date: 144,
+  bytes: 224,
 };
 
 /** For each entry, without its key and value. Tables are on average a third empty. */
 export const entryBytes = { object: 56, bare: 56, array: 10, map: 40, set: 28 } as const;
 
 /** An object with more properties counts as a table. Smaller ones share their keys with all others of their form. */
-const maxFields = 32;
+const maxFields = 19;
 const maxSharedKeyLength = 32;
 const fieldBytes = 8;
+/** An array that grows takes room for so many at once. */
+const minElements = 16;
 
 /** The memory of a value besides the place that holds it. An object counts elsewhere, since it may be in several places. */
 export function primitiveBytes(value: unknown): number {
@@ -39,36 +41,49 @@ export function ownBytes(kind: Kind, items: readonly unknown[]): number {
     return sizeBytes;
   }
   for (const item of items) sizeBytes += primitiveBytes(item);
-  return sizeBytes + entryBytes[kind] * (kind === "array" || kind === "set" ? items.length : items.length / 2);
+  if (kind === "array" && items.length > 0) return sizeBytes + entryBytes.array * Math.max(items.length, minElements);
+  return sizeBytes + entryBytes[kind] * (kind === "set" ? items.length : items.length / 2);
 }
 
-/** A command that drops a large part of the state must not take the time to read it all. */
-const maxWalkedItems = 1000;
+/** A command that drops a large part of the state must not take the time to read it all. These stand for the rest. */
+export const sampledEntries = 64;
+const maxWalkedObjects = 500;
 
-/** The memory of these objects and of what they contain, as far as a short walk gets. */
-export function reachableBytes(objects: readonly object[], isSkipped: (object: object) => boolean): number {
-  const found = new Set(objects);
-  let [sizeBytes, left] = [0, maxWalkedItems + 16 * found.size];
-  // The loop also visits objects that are found while it runs.
-  for (const object of found) {
-    if (left <= 0) break;
-    if (isSkipped(object)) continue;
+/**
+ * The memory of objects that lose their place, and of what they contain. An object that is also in another place of
+ * the state counts too, because only a walk through the whole state could tell.
+ *
+ * @param dropped for how many objects each one stands; the walk adds to it
+ * @param kept the objects that get a new place
+ */
+export function freedBytes(dropped: Map<object, number>, kept: ReadonlySet<object> | undefined): number {
+  // The walk may take as long as the command did.
+  let left = maxWalkedObjects + 4 * (dropped.size + (kept?.size ?? 0));
+  let [sizeBytes, extraEntries] = [0, kept?.size ?? 0];
+  for (const [object, weight] of dropped) {
+    if (kept?.has(object) === true) continue;
+    if (left-- === 0) break;
     const kind = kindOf(object);
-    const items = firstItemsOf(object, kind, left);
-    left -= items.length + 1;
-    sizeBytes += ownBytes(kind, items);
-    if (kind !== "bytes") for (const item of items) if (isObject(item)) found.add(item);
+    const { items, scale } = sampleOf(object, kind, sampledEntries + extraEntries);
+    if (scale > 1) extraEntries = 0;
+    sizeBytes += weight * (scale * ownBytes(kind, items) - (scale - 1) * emptyBytes[kind]);
+    for (const item of items) if (isObject(item) && !dropped.has(item)) dropped.set(item, weight * scale);
   }
   return sizeBytes;
 }
 
-function firstItemsOf(object: object, kind: Kind, count: number): readonly unknown[] {
-  if (kind === "date" || kind === "bytes") return [object];
+/** The items of the first entries, and how many times more there are. */
+function sampleOf(object: object, kind: Kind, maxCount: number): { items: readonly unknown[]; scale: number } {
+  if (kind === "date" || kind === "bytes") return { items: [object], scale: 1 };
+  const keys = kind === "object" || kind === "bare" ? Object.keys(object) : undefined;
+  const all = keys ?? (object as unknown[] | Set<unknown> | Map<unknown, unknown>);
   const items: unknown[] = [];
-  if (kind === "object" || kind === "bare") {
-    for (const key of Object.keys(object)) if (items.push(key, Reflect.get(object, key)) >= count) break;
-  } else if (kind === "map") {
-    for (const [key, value] of object as Map<unknown, unknown>) if (items.push(key, value) >= count) break;
-  } else for (const item of object as Iterable<unknown>) if (items.push(item) >= count) break;
-  return items;
+  let count = 0;
+  for (const each of all) {
+    if (keys !== undefined) items.push(each, Reflect.get(object, String(each)));
+    else if (kind === "map") items.push(...(each as unknown[]));
+    else items.push(each);
+    if (++count === maxCount) return { items, scale: (Array.isArray(all) ? all.length : all.size) / count };
+  }
+  return { items, scale: 1 };
 }

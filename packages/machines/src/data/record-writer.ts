@@ -2,7 +2,7 @@
 import type { ByteWriter } from "@synod/wire";
 import { asMember, type Draft, type Drafts, type Edits } from "./drafts/draft.ts";
 import { ItemWriter } from "./items.ts";
-import { primitiveBytes, reachableBytes } from "./memory.ts";
+import { freedBytes, primitiveBytes } from "./memory.ts";
 import { isObject } from "./plain-data.ts";
 import { edit, oldTag } from "./writes.ts";
 
@@ -11,7 +11,7 @@ export class RecordWriter extends ItemWriter implements Edits {
   readonly #drafts: Drafts;
   #numbered = 0;
   /** The objects of the state that the edits take out of a place, and those that they put into one. */
-  #dropped: object[] | undefined;
+  #dropped: Map<object, number> | undefined;
   #stored: Set<object> | undefined;
   /** The keys of sets and maps as far as they were read, so that many positions take one pass. */
   #positions: Map<Draft, { readonly read: Map<unknown, number>; readonly later: Iterator<unknown> }> | undefined;
@@ -39,9 +39,9 @@ export class RecordWriter extends ItemWriter implements Edits {
     this.sizeBytes += sizeBytes;
   }
 
-  drop(original: unknown): void {
-    if (isObject(original)) (this.#dropped ??= []).push(original);
-    else this.sizeBytes -= primitiveBytes(original);
+  drop(original: unknown, weight = 1): void {
+    if (isObject(original)) (this.#dropped ??= new Map()).set(original, weight);
+    else this.sizeBytes -= weight * primitiveBytes(original);
   }
 
   /** Completes the record, if it has an edit. Returns the growth in bytes. */
@@ -51,8 +51,7 @@ export class RecordWriter extends ItemWriter implements Edits {
     writer.u8(edit.end);
     for (let items = this.beginContainer(writer); items !== undefined; items = this.beginContainer(writer))
       for (const item of items) this.item(writer, item);
-    if (this.#dropped === undefined) return this.sizeBytes;
-    return this.sizeBytes - reachableBytes(this.#dropped, (object) => this.#stored?.has(object) === true);
+    return Math.round(this.sizeBytes - (this.#dropped === undefined ? 0 : freedBytes(this.#dropped, this.#stored)));
   }
 
   protected override object(writer: ByteWriter, object: object): void {

@@ -68,7 +68,7 @@ function applyEdit(kind: unknown, target: object, first: unknown, second: unknow
     else if (kind === edit.truncate) target.clear();
     else return false;
   } else if (kind === edit.set && typeof first === "string") setProperty(target, first, second);
-  else if (kind === edit.delete && typeof first === "string") Reflect.deleteProperty(target, first);
+  else if (kind === edit.delete && typeof first === "string") delete (target as Record<string, unknown>)[first];
   else if (kind === edit.setTime && target instanceof Date) target.setTime(Number(first));
   else if (kind === edit.overwrite && target instanceof Uint8Array && second instanceof Uint8Array) {
     if (!isIndex(first, target.length - second.length)) return false;

@@ -1,13 +1,11 @@
 /** The draft of an array. It is the handler of its view, and has no holes: missing elements are `undefined`. */
-import { entryBytes, primitiveBytes } from "../memory.ts";
+import { entryBytes, primitiveBytes, sampledEntries } from "../memory.ts";
 import { edit } from "../writes.ts";
-import { Draft, plainProperty, sharedTraps, type Edits } from "./draft.ts";
+import { Draft, neverClosed, plainProperty, sharedTraps, type Edits } from "./draft.ts";
 import { newTarget } from "./shown.ts";
 
 /** One assignment must not fill the memory, for example with an index that a client has chosen. */
 const maxSkippedElements = 2 ** 20;
-/** Removing elements counts the memory of at most so many. */
-const maxDroppedElements = 256;
 /** The target of all proxies. It makes them arrays, and the traps give the rest. */
 const sharedTarget = newTarget<unknown[]>([]);
 
@@ -22,16 +20,14 @@ export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandle
 
   static {
     Object.assign(this.prototype, sharedTraps);
+    neverClosed(this.prototype.values);
   }
 
   get(_target: unknown[], key: string | symbol): unknown {
     if (key === "length") return this.#length;
     const index = indexOf(key);
     if (index !== undefined) return this.#at(index);
-    // The built-in methods would move every element, and so make a draft of each.
-    if (key === "shift") return () => this.#shift(1)[0];
-    if (key === "splice") return (...given: unknown[]) => this.#splice(given);
-    return key === "__proto__" ? undefined : Reflect.get(Array.prototype, key);
+    return this.#method(key) ?? (key === "__proto__" ? undefined : Reflect.get(Array.prototype, key));
   }
 
   has(_target: unknown[], key: string | symbol): boolean {
@@ -40,6 +36,7 @@ export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandle
   }
 
   set(_target: unknown[], key: string | symbol, value: unknown): boolean {
+    this.drafts.requireOpen();
     const index = indexOf(key === "length" ? String(value) : key);
     if (index === undefined) return false;
     if (index > this.#length + maxSkippedElements) {
@@ -96,6 +93,29 @@ export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandle
     }
   }
 
+  *values(): Generator<unknown, undefined> {
+    for (let index = 0; index < this.#length; index++) yield this.#at(index);
+    return undefined;
+  }
+
+  /**
+   * The built-in methods work on a view too. But those that remove the first elements would make a draft of all others,
+   * and a loop would take twice the time, because it converts each index to a text and back.
+   */
+  #method(key: string | symbol): unknown {
+    switch (key) {
+      case "shift":
+        return () => this.#shift(1)[0];
+      case "splice":
+        return (...given: unknown[]) => this.#splice(given);
+      case Symbol.iterator:
+      case "values":
+        return () => this.values();
+      default:
+        return undefined;
+    }
+  }
+
   get #length(): number {
     return this.#end - this.#start + (this.#added?.length ?? 0);
   }
@@ -107,6 +127,7 @@ export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandle
   }
 
   #shift(count: number): unknown[] {
+    this.drafts.requireOpen();
     const removed: unknown[] = [];
     for (; removed.length < count && this.#start < this.#end; this.#start++) removed.push(this.#at(0));
     return removed.length < count ? removed.concat(this.#added?.splice(0, count - removed.length) ?? []) : removed;
@@ -120,7 +141,8 @@ export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandle
 
   #drop(edits: Edits, start: number, end: number): void {
     edits.grow((start - end) * entryBytes.array);
-    for (let at = start; at < Math.min(end, start + maxDroppedElements); at++) edits.drop(this.original[at]);
+    const count = Math.min(end - start, sampledEntries);
+    for (let at = start; at < start + count; at++) edits.drop(this.original[at], (end - start) / count);
   }
 }
 

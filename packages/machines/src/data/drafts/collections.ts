@@ -1,8 +1,12 @@
-/** The drafts of maps and sets. */
+/**
+ * The drafts of maps and sets. Their views are real maps and sets, so that deep comparisons take them as such. But
+ * their methods go to the draft, and what they really contain is one symbol. So `structuredClone` and `v8.serialize`,
+ * which look inside, throw instead of copying an empty collection.
+ */
 import { entryBytes } from "../memory.ts";
 import { edit } from "../writes.ts";
 import type { Edits } from "./draft.ts";
-import { EntriesDraft } from "./entries.ts";
+import { EntriesDraft, type Entry } from "./entries.ts";
 import { shownAsCopy } from "./shown.ts";
 
 export class MapDraft extends EntriesDraft<ReadonlyMap<unknown, unknown>> {
@@ -16,8 +20,12 @@ export class MapDraft extends EntriesDraft<ReadonlyMap<unknown, unknown>> {
     return this.original.get(key);
   }
 
-  protected originalKeys(): IterableIterator<unknown> {
-    return this.original.keys();
+  protected originalEntries(): IterableIterator<Entry, undefined> {
+    return this.original.entries();
+  }
+
+  protected get originalSize(): number {
+    return this.original.size;
   }
 
   protected get entryBytes(): number {
@@ -32,12 +40,16 @@ export class SetDraft extends EntriesDraft<ReadonlySet<unknown>> {
     return this.original.has(member);
   }
 
-  protected originalValue(): undefined {
-    return undefined;
+  protected originalValue(member: unknown): unknown {
+    return member;
   }
 
-  protected originalKeys(): IterableIterator<unknown> {
-    return this.original.keys();
+  protected originalEntries(): IterableIterator<Entry, undefined> {
+    return this.original.entries();
+  }
+
+  protected get originalSize(): number {
+    return this.original.size;
   }
 
   protected get entryBytes(): number {
@@ -49,116 +61,118 @@ export class SetDraft extends EntriesDraft<ReadonlySet<unknown>> {
   }
 }
 
-type Visit = (value: unknown, key: unknown, all: unknown) => void;
+type Visit<All> = (value: unknown, key: unknown, all: All) => void;
 
-class MapView {
+const content = Symbol("copy a map or set of the state with new Map(...) or new Set(...); it");
+
+class MapView extends Map<unknown, unknown> {
   readonly #draft: MapDraft;
 
   constructor(draft: MapDraft) {
+    super();
+    super.set(content, content);
     this.#draft = draft;
+    // A property would be lost, for example after `map[key] = value`.
+    Object.preventExtensions(this);
   }
 
-  get size(): number {
-    return this.#draft.size(this.#draft.original.size);
+  override get size(): number {
+    return this.#draft.size;
   }
 
-  has(key: unknown): boolean {
+  override has(key: unknown): boolean {
     return this.#draft.contains(key);
   }
 
-  get(key: unknown): unknown {
+  override get(key: unknown): unknown {
     return this.#draft.read(key);
   }
 
-  set(key: unknown, value: unknown): this {
+  override set(key: unknown, value: unknown): this {
     this.#draft.put(key, value);
     return this;
   }
 
-  delete(key: unknown): boolean {
+  override delete(key: unknown): boolean {
     return this.#draft.remove(key);
   }
 
-  clear(): void {
+  override clear(): void {
     this.#draft.clear();
   }
 
-  keys(): Iterable<unknown> {
-    return this.#draft.keys();
+  override keys(): MapIterator<unknown> {
+    return this.#draft.iterate("keys");
   }
 
-  *values(): Iterable<unknown> {
-    for (const key of this.keys()) yield this.get(key);
+  override values(): MapIterator<unknown> {
+    return this.#draft.iterate("values");
   }
 
-  *entries(): Generator<[unknown, unknown], void> {
-    for (const key of this.keys()) yield [key, this.get(key)];
+  override entries(): MapIterator<[unknown, unknown]> {
+    return this.#draft.iterate("entries") as MapIterator<[unknown, unknown]>;
   }
 
-  forEach(visit: Visit, self?: unknown): void {
-    for (const key of this.keys()) visit.call(self, this.get(key), key, this);
+  override forEach(visit: Visit<this>, self?: unknown): void {
+    for (const [key, value] of this.entries()) visit.call(self, value, key, this);
   }
 
-  [Symbol.iterator](): Iterator<[unknown, unknown]> {
+  override [Symbol.iterator](): MapIterator<[unknown, unknown]> {
     return this.entries();
   }
 }
 
-class SetView {
+class SetView extends Set<unknown> {
   readonly #draft: SetDraft;
 
   constructor(draft: SetDraft) {
+    super();
+    super.add(content);
     this.#draft = draft;
+    // A property would be lost, for example after `map[key] = value`.
+    Object.preventExtensions(this);
   }
 
-  get size(): number {
-    return this.#draft.size(this.#draft.original.size);
+  override get size(): number {
+    return this.#draft.size;
   }
 
-  has(member: unknown): boolean {
+  override has(member: unknown): boolean {
     return this.#draft.contains(member);
   }
 
-  add(member: unknown): this {
-    if (!this.has(member)) this.#draft.put(member, undefined);
+  override add(member: unknown): this {
+    if (!this.has(member)) this.#draft.put(member, member);
     return this;
   }
 
-  delete(member: unknown): boolean {
+  override delete(member: unknown): boolean {
     return this.#draft.remove(member);
   }
 
-  clear(): void {
+  override clear(): void {
     this.#draft.clear();
   }
 
-  keys(): Iterable<unknown> {
-    return this.#draft.keys();
+  override keys(): SetIterator<unknown> {
+    return this.#draft.iterate("keys");
   }
 
-  values(): Iterable<unknown> {
+  override values(): SetIterator<unknown> {
     return this.keys();
   }
 
-  *entries(): Iterable<unknown> {
-    for (const member of this.keys()) yield [member, member];
+  override entries(): SetIterator<[unknown, unknown]> {
+    return this.#draft.iterate("entries") as SetIterator<[unknown, unknown]>;
   }
 
-  forEach(visit: Visit, self?: unknown): void {
+  override forEach(visit: Visit<this>, self?: unknown): void {
     for (const member of this.keys()) visit.call(self, member, member, this);
   }
 
-  [Symbol.iterator](): Iterator<unknown> {
-    return this.keys()[Symbol.iterator]();
+  override [Symbol.iterator](): SetIterator<unknown> {
+    return this.keys();
   }
-}
-
-for (const [{ prototype }, Real] of [
-  [MapView, Map],
-  [SetView, Set],
-] as const) {
-  Object.setPrototypeOf(prototype, Real.prototype);
-  Object.assign(shownAsCopy(prototype), { constructor: Real });
 }
 
 type Members = ReadonlySet<unknown> | ReadonlyMap<unknown, unknown>;
@@ -176,10 +190,28 @@ const setMethods: Record<string, ((common: Set<unknown>, other: Members) => unkn
 
 // These methods only read, so they can run on a copy. But a question about a few members must not copy a large set.
 for (const [name, fromCommon] of Object.entries(setMethods)) {
-  Reflect.set(SetView.prototype, name, function (this: SetView, other: unknown): unknown {
+  defineMethod(SetView.prototype, name, function (this: SetView, other: unknown): unknown {
     const isSmaller = (other instanceof Set || other instanceof Map) && other.size < this.size;
     return fromCommon !== undefined && isSmaller
       ? fromCommon(new Set([...other.keys()].filter((member) => this.has(member))), other)
       : Reflect.apply(Reflect.get(Set.prototype, name), new Set(this), [other]);
   });
+}
+
+for (const [{ prototype }, Real] of [
+  [MapView, Map],
+  [SetView, Set],
+] as const) {
+  defineMethod(shownAsCopy(prototype), "constructor", Real);
+  // A method of a later JavaScript would work on the symbol.
+  for (const name of Object.getOwnPropertyNames(Real.prototype)) {
+    if (Object.hasOwn(prototype, name)) continue;
+    defineMethod(prototype, name, () => {
+      throw new TypeError(`a ${Real.name} of the state has no method ${name}; use its basic methods, such as has`);
+    });
+  }
+}
+
+function defineMethod(prototype: object, name: string, value: unknown): void {
+  Object.defineProperty(prototype, name, { value, writable: true, configurable: true });
 }

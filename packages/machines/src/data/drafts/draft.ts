@@ -30,6 +30,8 @@ export interface Drafts {
   view(value: unknown, parent: Draft | undefined, key: unknown): unknown;
   /** Undefined for a new object, and for a view of another call. */
   draftOf(view: object): Draft | undefined;
+  /** @throws TypeError if the record is written, so that a write would be lost */
+  requireOpen(): void;
 }
 
 /** Operands are as the call sees them. */
@@ -39,8 +41,8 @@ export interface Edits {
   operand(value: unknown): void;
   /** Counts memory besides that of new objects. */
   grow(sizeBytes: number): void;
-  /** Counts a value of the state that loses its place. */
-  drop(original: unknown): void;
+  /** Counts a value of the state that loses its place. As a sample, it stands for `weight` values. */
+  drop(original: unknown, weight?: number): void;
 }
 
 /** The traps that objects and arrays share. A record could not express what they refuse. */
@@ -48,4 +50,9 @@ export const sharedTraps: ProxyHandler<object> = { setPrototypeOf: () => false, 
 
 export function plainProperty(value: unknown): PropertyDescriptor {
   return { value, writable: true, enumerable: true, configurable: true };
+}
+
+/** Like the built-in iterators, those of this generator function go on after a loop has ended early. */
+export function neverClosed(generator: { readonly prototype: object }): void {
+  Object.defineProperty(generator.prototype, "return", { value: undefined });
 }

@@ -1,7 +1,9 @@
 /** The draft of a plain object. It is the handler of its view. */
 import { entryBytes } from "../memory.ts";
+import { isObject } from "../plain-data.ts";
 import { plainProperty, sharedTraps } from "./draft.ts";
-import { EntriesDraft } from "./entries.ts";
+import { EntriesDraft, type Entry } from "./entries.ts";
+import { inherited } from "./inherited.ts";
 import { newTarget } from "./shown.ts";
 
 /** The targets of all proxies. They give the prototype, and the traps give the rest. */
@@ -15,10 +17,9 @@ export class ObjectDraft extends EntriesDraft<Record<string, unknown>> implement
     Object.assign(this.prototype, sharedTraps);
   }
 
-  /** A view inherits nothing, because a client may choose a key such as `constructor`. */
-  get(_target: object, key: string | symbol): unknown {
-    if (typeof key === "string") return this.read(key);
-    return key === Symbol.toPrimitive ? asText : undefined;
+  get(target: object, key: string | symbol): unknown {
+    const value = typeof key === "string" ? this.read(key) : undefined;
+    return value !== undefined || target === bareTarget || this.contains(key) ? value : inherited(key, this.get);
   }
 
   has(_target: object, key: string | symbol): boolean {
@@ -40,8 +41,9 @@ export class ObjectDraft extends EntriesDraft<Record<string, unknown>> implement
   }
 
   ownKeys(): string[] {
+    if (this.hasSameKeys) return Object.keys(this.original);
     // An object lists its integer keys first.
-    return Object.keys(Object.fromEntries(Array.from(this.keys(), (key) => [key, 0])));
+    return Object.keys(Object.fromEntries(Array.from(this.iterate("keys"), (key) => [key, 0])));
   }
 
   getOwnPropertyDescriptor(_target: object, key: string | symbol): PropertyDescriptor | undefined {
@@ -53,16 +55,20 @@ export class ObjectDraft extends EntriesDraft<Record<string, unknown>> implement
   }
 
   protected originalValue(key: string): unknown {
-    return Object.hasOwn(this.original, key) ? this.original[key] : undefined;
+    const value = this.original[key];
+    const mayBeInherited = isObject(value) || typeof value === "function";
+    return mayBeInherited && !Object.hasOwn(this.original, key) ? undefined : value;
   }
 
-  protected originalKeys(): IterableIterator<string> {
-    return Object.keys(this.original).values();
+  protected originalEntries(): IterableIterator<Entry, undefined> {
+    return Object.entries(this.original).values();
+  }
+
+  protected get originalSize(): number {
+    return Object.keys(this.original).length;
   }
 
   protected get entryBytes(): number {
     return entryBytes.object;
   }
 }
-
-const asText = (): string => "[object Object]";
