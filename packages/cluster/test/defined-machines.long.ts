@@ -1,22 +1,12 @@
-import { cpSync } from "node:fs";
 import { describe, expect, test, vi } from "vitest";
 import { Cluster, type ClusterOptions } from "../src/index.ts";
 import { account, accountWithFees, auctions, failingMigration, onlyVersion3 } from "./auctions.ts";
-import { newFolder } from "./folders.ts";
+import { crashed, newFolder } from "./folders.ts";
 
 const patiently = { timeout: 30_000, interval: 100 };
 const deadlineMs = 30_000;
 const start = (options: ClusterOptions, notices: string[] = []): Promise<Cluster> =>
   Cluster.start({ placement: "cluster", onNotice: (notice) => notices.push(notice), ...options });
-
-/** A folder as a crash of the process would leave it. */
-async function crashed(cluster: Cluster, data: string): Promise<string> {
-  const copy = newFolder();
-  for (const node of [1, 2, 3]) await cluster.kill(node);
-  await cluster.close();
-  cpSync(data, copy, { recursive: true });
-  return copy;
-}
 
 describe("a new version", () => {
   test.each(["closed", "crashed"])("runs no command of the old one, after the cluster has %s", async (end) => {
@@ -27,7 +17,7 @@ describe("a new version", () => {
     else data = await crashed(first, data);
 
     await expect(start({ data, machines: [onlyVersion3] })).rejects.toThrow(
-      "the machine account cannot run: the cluster runs version 1, and this node lacks its code",
+      "the state of version 1 lacks the field balance; add migrate",
     );
     await expect(start({ data, machines: [failingMigration] })).rejects.toThrow("migrate failed: not finished");
     const second = await start({ data, machines: [accountWithFees] });

@@ -134,7 +134,7 @@ describe("a defined machine", () => {
   test("says that the nodes lack a machine", async () => {
     const other = defineMachine(import.meta, { name: "other", version: 1, initial: () => ({}), commands: { go() {} } });
     await expect(cluster.clientOf(other).go(undefined, { deadlineMs: 1000 })).rejects.toThrow(
-      "the cluster does not run the machine other: a node lacks its code",
+      "version 1 of the machine other cannot run: no running node has its code",
     );
     expect(notices).toEqual([]);
   });

@@ -1,8 +1,9 @@
 /** Folders that are removed after the tests that use them. */
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, onTestFinished } from "vitest";
+import type { Cluster } from "../src/index.ts";
 
 const make = (): string => mkdtempSync(join(tmpdir(), "synod-cluster-"));
 
@@ -32,4 +33,13 @@ export function filesOf(
     .filter((name) => !name.endsWith(".new"))
     .sort()
     .map((name) => join(path, name));
+}
+
+/** A folder as a crash of the process would leave it. */
+export async function crashed(cluster: Cluster, data: string): Promise<string> {
+  const copy = newFolder();
+  for (const node of [1, 2, 3]) await cluster.kill(node);
+  await cluster.close();
+  cpSync(data, copy, { recursive: true });
+  return copy;
 }

@@ -11,7 +11,7 @@ const shop = (fee: number) =>
 /** Two machines with the same name and version. */
 export const [free, paid] = [shop(0), shop(5)];
 
-/** It ends the thread of each replica. */
+/** It ends the executor's thread. */
 export const exiting = defineMachine(import.meta, {
   name: "exiting",
   version: 1,

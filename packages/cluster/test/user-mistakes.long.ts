@@ -12,35 +12,17 @@ import { patient, soon } from "./load.ts";
 import { unawaited } from "./unawaited.ts";
 import { exiting, free, paid } from "./mistaken-machines.ts";
 
-test("a promise that a command leaves behind ends no replica, and an error in Synod's code does", async () => {
+test("a promise that a command leaves behind is reported, and changes nothing", async () => {
   const notices: string[] = [];
   const onNotice = (notice: string): number => notices.push(notice);
   await using cluster = await Cluster.start({ nodes: 1, placement: "node", machines: [unawaited], onNotice });
   const client = cluster.clientOf(unawaited);
   for (const count of [-1, -2, -3]) expect(await client.add(-1, patient)).toBe(count);
+  await client.addLater(undefined, patient);
+  await vi.waitFor(() => expect(notices).toHaveLength(2), soon);
+  expect(notices[0]).toMatch(/^node 1 learner: a machine started work .* RangeError: negative, at check .*unawaited/);
+  expect(notices[1]).toContain("its context cannot be used any more");
   expect(await client.add(4, patient)).toBe(1);
-  await vi.waitFor(() => expect(notices).toHaveLength(1), soon);
-  expect(notices[0]).toMatch(
-    /^node 1 learner: a machine started a promise, .* RangeError: negative, at check .*unawaited/,
-  );
-  await client.read("no such file", patient);
-  await vi.waitFor(() => expect(notices[1]).toContain("rejected with Error: ENOENT"), soon);
-  await client.failInHelper(undefined, patient);
-  await vi.waitFor(() => expect(notices[2]).toMatch(/a machine started a promise, .* after: expected/), soon);
-  await client.failInSynod(undefined, patient);
-  await vi.waitFor(() => expect(notices[3]).toContain("ended unexpectedly: after: expected"), soon);
-});
-
-test("a program's own listener decides about all rejections", async () => {
-  const notices: string[] = [];
-  const onNotice = (notice: string): number => notices.push(notice);
-  await using cluster = await Cluster.start({ nodes: 1, placement: "node", machines: [unawaited], onNotice });
-  const client = cluster.clientOf(unawaited);
-  await client.listen(undefined, patient);
-  await client.failInSynod(undefined, patient);
-  for (const count of [-1, -2, -3]) expect(await client.add(-1, patient)).toBe(count);
-  await cluster.status();
-  expect(notices).toEqual([]);
 });
 
 test.each([
@@ -55,12 +37,12 @@ test.each([
   expect(printed.mock.calls.join()).toMatch(/node 3 was removed.*\nsynod: onNotice failed with SyntaxError/);
 });
 
-test("the replicas run the given definition, although its module has made another with the same name and version", async () => {
+test("the executor runs the given definition, although its module has made another with the same name and version", async () => {
   await using cluster = await Cluster.start({ nodes: 1, placement: "node", machines: [paid] });
   expect(await cluster.clientOf(paid).price(100, patient)).toBe(105);
 });
 
-test("the replicas run the given definition, although its module imports another one from a file with the same name", async () => {
+test("the executor runs the given definition, although its module imports another one from a file with the same name", async () => {
   await using cluster = await Cluster.start({ nodes: 1, placement: "node", machines: [dear] });
   expect(await cluster.clientOf(dear).price(100, patient)).toBe(109);
 });
@@ -89,9 +71,9 @@ test.each(["enum Fee { low }", 'import "./fees";'])(
   },
 );
 
-test("a start fails as soon as the threads of all replicas stay down", async () => {
+test("a start names the machine whose initial state ends its thread", async () => {
   const starting = Cluster.start({ nodes: 1, placement: "node", machines: [exiting], onNotice: () => undefined });
-  await expect(starting).rejects.toThrow(/no replica can run: .*ended unexpectedly/);
+  await expect(starting).rejects.toThrow(/initial of the machine exiting was aborted.*code 3/);
 });
 
 test("the script that pm2 imports counts as the program", () => {
