@@ -43,7 +43,11 @@ describe("a call that does not end", () => {
     await using cluster = await start({ callLimitMs: 1500 });
     const [client, store] = [cluster.clientOf(careless), cluster.client()];
     const [lock, { leader }] = [await store.lock("held"), await cluster.status()];
-    const [before, failing, after] = [client.order(undefined, patient), client[call](undefined, patient), client.order(undefined, patient)];
+    const [before, failing, after] = [
+      client.order(undefined, patient),
+      client[call](undefined, patient),
+      client.order(undefined, patient),
+    ];
     const failure = await failing.catch((thrown: unknown) => thrown);
     expect(failure).toBeInstanceOf(CallAborted);
     expect(failure).toMatchObject({ machine: "careless", call, reason, stack: expect.stringMatching(stack) });

@@ -56,7 +56,10 @@ export const careless = defineMachine(import.meta, {
     orders: (state) => state.orders,
     words: (state) => Object.entries(state.words),
     clone: (state) => structuredClone(state.orders),
-    equals: (state, other: Map<string, number>) => [isDeepStrictEqual(state.orders, other), isDeepStrictEqual(other, state.orders)],
+    equals: (state, other: Map<string, number>) => [
+      isDeepStrictEqual(state.orders, other),
+      isDeepStrictEqual(other, state.orders),
+    ],
     sum: (state) => state.rows.reduce((sum, { cents }) => sum + cents, 0),
     slow(_state, runs: string) {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 700);

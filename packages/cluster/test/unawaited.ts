@@ -14,11 +14,7 @@ export const unawaited = defineMachine(import.meta, {
       void check(amount);
       return (state.count += amount);
     },
-    addLater: (state, _input: undefined, { after }) =>
-      void Promise.resolve().then(() => {
-        state.count += 100;
-        after(0).add(100);
-      }),
+    addLater: (state) => void Promise.resolve().then(() => (state.count += 100)),
   },
   queries: {},
 });

@@ -264,7 +264,7 @@ export class Dispatcher {
     // It may have taken charge during the turn.
     this.#wakeAtMs = Math.min(this.#wakeAtMs, nowMs() + wakeInMs);
     this.#limitBytes = limitBytes;
-    if (isFed && this.#requests.isEmpty && this.#reads.isEmpty) this.#aborts = [];
+    if (isFed) this.#aborts = [];
     for (const notice of notices) notify(notice);
     for (const need of lacks) this.#seek(need);
   }
