@@ -28,6 +28,7 @@ export const sections: readonly Section[] = [
     "synod",
     "Queue QueueOptions AddOptions Job WorkOptions QueueWorker Schedule ScheduledRun",
   ),
+  section("Unit tests", "synod/client/testing", "testCluster TestCluster TestClusterOptions"),
   section("Testing a machine", "synod/simulator", "testMachine MachineTest"),
   section("Effect", "synod", "ClusterService KeyValue keyValueLayer"),
   section("Machines and jobs with Effect", "synod/cluster/effect", "effectsOf queueOf scheduleOf"),

@@ -1,20 +1,9 @@
 /** Finds the modules of defined machines, which worker threads import. */
 import type { DefinitionsModule } from "@synod/actors/internal";
-import { builtInMachines, variantOf, type MachineDefinition } from "@synod/machines/internal";
+import { variantOf, type MachineDefinition } from "@synod/machines/internal";
 import { realpathSync } from "node:fs";
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
-
-export function isDefinitions(value: unknown): boolean {
-  return Array.isArray(value) && value.every((each) => typeof each?.commands === "object" && "url" in each);
-}
-
-/** Describes the first name that cannot be used. */
-export function faultOfNames(machines: readonly MachineDefinition[]): string | undefined {
-  const names = [...builtInMachines, ...machines].map(({ name }) => name);
-  const twice = names.find((name, index) => names.indexOf(name) !== index);
-  return twice && `two machines have the name ${twice}; list only the newest version, and give it the option previous`;
-}
 
 export function modulesOf(machines: readonly MachineDefinition[]): readonly DefinitionsModule[] {
   if (machines.length === 0) return [];

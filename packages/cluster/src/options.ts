@@ -12,11 +12,10 @@ import {
   type SigningPlace,
 } from "@synod/actors";
 import { guardedLogger, toStderr, usualPlacement, type Plan } from "@synod/actors/internal";
-import type { MachineDefinition } from "@synod/machines";
+import { faultOfNames, isDefinitions, type MachineDefinition } from "@synod/machines/internal";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
 import { inspect } from "node:util";
-import { faultOfNames, isDefinitions } from "./defined-machines.ts";
 import { ConfigurationError } from "./errors.ts";
 import { moduleUrl } from "./module-url.ts";
 

@@ -13,6 +13,7 @@ export {
   type BackupReport,
 } from "./records/backup-record.ts";
 export { builtInMachines } from "./built-in.ts";
+export { faultOfNames, isDefinitions } from "./defined/list.ts";
 export * from "./executor/calls.ts";
 export { Executor } from "./executor/executor.ts";
 export * from "./executor/turn.ts";

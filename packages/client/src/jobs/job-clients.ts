@@ -7,14 +7,21 @@ import type { Link } from "./link.ts";
 import { Queue, type QueueOptions } from "./queue.ts";
 import { startSchedule, type Schedule, type ScheduledRun, type ScheduleOptions } from "./schedule.ts";
 
+/** The members of a connection that these clients use. */
+export interface JobConnection extends Pick<Connection, "time" | "generation" | "isClosed"> {
+  readonly session: { stayAtLeader(): Link["session"] };
+}
+
 export class JobClients {
   readonly #machines: MachineClients;
-  readonly #connect: () => Connection;
+  readonly #connect: () => JobConnection;
+  readonly #leaseMs: number | undefined;
   #link: Link | undefined;
 
-  constructor(machines: MachineClients, connect: () => Connection) {
+  constructor(machines: MachineClients, connect: () => JobConnection, leaseMs?: number) {
     this.#machines = machines;
     this.#connect = connect;
+    this.#leaseMs = leaseMs;
   }
 
   queue<Data, Input>(name: string, options?: QueueOptions<Data, Input>): Queue<Data, Input> {
@@ -35,6 +42,7 @@ export class JobClients {
       time,
       isClosed: () => connection.isClosed,
       generation,
+      leaseMs: this.#leaseMs,
       soon: (run) => void setImmediate(run),
     };
     return this.#link;

@@ -13,6 +13,8 @@ export interface Link {
   readonly isClosed: () => boolean;
   /** Changes when the cluster is restored or recovered. Missing if a worker cannot outlive its cluster. */
   readonly generation?: (() => number | undefined) | undefined;
+  /** Replaces the timeouts of workers where none can die, so that a test's clock need not stop for each extension. */
+  readonly leaseMs?: number | undefined;
   /** Calls back after the work that is ready now, so that one command reports all jobs that end together. */
   readonly soon: (run: () => void) => void;
 }

@@ -133,10 +133,11 @@ export class Queue<Data, Input = Data> {
         return textOf(failure);
       }
     };
-    const loop = new WorkerLoop(this.#link(), {
+    const link = this.#link();
+    const loop = new WorkerLoop(link, {
       queue: this.name,
       concurrency,
-      visibilityTimeoutMs,
+      visibilityTimeoutMs: link.leaseMs ?? visibilityTimeoutMs,
       start: (taken, lost, ended, mayStart) => void attempt(taken, lost, mayStart).then(ended),
       onError,
     });

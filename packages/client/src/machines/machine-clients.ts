@@ -6,13 +6,18 @@ import type { Connection } from "../session/connection.ts";
 import { answerOf, MachineCalls, type MachineSession } from "./machine-calls.ts";
 import type { ClientOf } from "./types.ts";
 
+/** The members of a connection that these clients use. */
+export interface MachineConnection extends Pick<Connection, "requireLeader" | "requireAdministration"> {
+  readonly session: { stayAtLeader(): MachineSession };
+}
+
 export class MachineClients {
-  readonly #connect: () => Connection;
-  #connection: Connection | undefined;
+  readonly #connect: () => MachineConnection;
+  #connection: MachineConnection | undefined;
   readonly #calls = new WeakMap<MachineDefinition, MachineCalls>();
   readonly #clients = new WeakMap<MachineDefinition, object>();
 
-  constructor(connect: () => Connection) {
+  constructor(connect: () => MachineConnection) {
     this.#connect = connect;
   }
 

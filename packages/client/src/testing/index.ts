@@ -1,0 +1,2 @@
+/** Unit tests of machines, queues and schedules. */
+export { testCluster, type TestCluster, type TestClusterOptions } from "./test-cluster.ts";

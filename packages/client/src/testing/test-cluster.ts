@@ -1,0 +1,184 @@
+/** Machines, queues and schedules for unit tests: the real executor and clients in the test's thread, with a clock that it advances. */
+import { faultOfNames, isDefinitions, jobLimits, requireWhole, type MachineDefinition } from "@synod/machines/internal";
+import { setImmediate } from "node:timers";
+import type { CallOptions } from "../base/admission.ts";
+import { requireKnown } from "../base/known-options.ts";
+import { Closed } from "../errors.ts";
+import { JobClients } from "../jobs/job-clients.ts";
+import type { Queue, QueueOptions } from "../jobs/queue.ts";
+import type { Schedule, ScheduledRun, ScheduleOptions } from "../jobs/schedule.ts";
+import { MachineClients } from "../machines/machine-clients.ts";
+import type { ClientOf } from "../machines/types.ts";
+import { TestNode } from "./test-node.ts";
+import { TestSession } from "./test-session.ts";
+import { TestTime } from "./test-time.ts";
+
+export interface TestClusterOptions {
+  readonly machines?: readonly MachineDefinition[] | undefined;
+  /** The time at which the clock begins, in milliseconds since 1970; the present time by default. */
+  readonly now?: number | undefined;
+  /** What machines, timers and jobs may take; no limit by default. */
+  readonly quotaBytes?: number | undefined;
+}
+
+/**
+ * A stand-in for a cluster that has only machines, queues and schedules. It needs no thread, file or port.
+ *
+ * @example
+ * await using cluster = testCluster({ machines: [seats] });
+ * await cluster.clientOf(seats).hold("A1");
+ * await cluster.advance(10 * 60_000);
+ */
+export function testCluster(options: TestClusterOptions = {}): TestCluster {
+  return new TestCluster(options);
+}
+
+/** No worker dies here, so leases are as long as possible. The clock still stops often enough for workers to extend them. */
+const leaseMs = jobLimits.durationMs;
+const maxStepMs = leaseMs / 10;
+/** A worker needs two turns of the event loop between an answer and its next call. The others are for handlers. */
+const quietTurns = 4;
+const maxFailures = 10;
+
+export class TestCluster implements AsyncDisposable {
+  readonly #time: TestTime;
+  readonly #node: TestNode;
+  readonly #session: TestSession;
+  readonly #machines: MachineClients;
+  readonly #jobs: JobClients;
+  #code: readonly MachineDefinition[];
+  #wantsTurn = false;
+  #timerAtMs = Infinity;
+  /** Failures that no caller has got. */
+  readonly #failures: string[] = [];
+  #isAdvancing = false;
+  #isClosed = false;
+
+  constructor(options: TestClusterOptions) {
+    requireKnown("testCluster", options, { machines: true, now: true, quotaBytes: true });
+    const { machines = [], now = Date.now(), quotaBytes = Number.MAX_SAFE_INTEGER } = options;
+    requireWhole("now", now, 0, Number.MAX_SAFE_INTEGER);
+    requireWhole("quotaBytes", quotaBytes, 1, Number.MAX_SAFE_INTEGER);
+    this.#code = checked(machines);
+    this.#time = new TestTime(now);
+    this.#node = new TestNode(machines, this.#time.now, quotaBytes);
+    this.#session = new TestSession(this.#node, () => this.#wake());
+    const [isClosed, allow] = [(): boolean => this.#isClosed, (): void => undefined];
+    const connection = {
+      session: this.#session,
+      time: this.#time,
+      generation: undefined,
+      requireLeader: allow,
+      requireAdministration: allow,
+      get isClosed() {
+        return isClosed();
+      },
+    };
+    this.#machines = new MachineClients(() => connection);
+    this.#jobs = new JobClients(this.#machines, () => connection, leaseMs);
+  }
+
+  /** The `now` of commands and queries. Only `advance` changes it. */
+  get now(): number {
+    return this.#time.now();
+  }
+
+  clientOf<Machine extends MachineDefinition>(machine: Machine): ClientOf<Machine> {
+    return this.#machines.of(machine);
+  }
+
+  queue<Data, Input = Data>(name: string, options?: QueueOptions<Data, Input>): Queue<Data, Input> {
+    return this.#jobs.queue(name, options);
+  }
+
+  schedule(name: string, options: ScheduleOptions, handler: (run: ScheduledRun) => unknown): Promise<Schedule> {
+    return this.#jobs.schedule(name, options, handler);
+  }
+
+  removeMachine(name: string, options?: CallOptions): Promise<boolean> {
+    return this.#machines.remove(name, options);
+  }
+
+  /**
+   * Moves the clock, and runs timers, jobs and schedules in the order of their times. At each of these times, it waits for all
+   * handlers that need no real time or I/O. `advance(0)` does only that.
+   *
+   * Rejects if a timer has failed; that timer is a dead letter, and the test can go on.
+   */
+  async advance(durationMs: number): Promise<void> {
+    requireWhole("advance", durationMs, 0, Number.MAX_SAFE_INTEGER - this.now);
+    if (this.#isClosed) throw new Closed();
+    if (this.#isAdvancing) throw new TypeError("advance: the clock is already moving; await the earlier call");
+    this.#isAdvancing = true;
+    const endMs = this.now + durationMs;
+    await this.#settled();
+    while (this.now < endMs && !this.#isClosed) {
+      this.#time.moveTo(Math.ceil(Math.min(endMs, this.#timerAtMs, this.#time.stopsAtMs, this.now + maxStepMs)));
+      this.#wake();
+      await this.#settled();
+    }
+    this.#isAdvancing = false;
+    this.#reportFailures();
+  }
+
+  /**
+   * Loads the stored data again, as a deploy does; with `machines`, into other code. Clients and workers continue. Rejects if a
+   * machine cannot migrate.
+   */
+  async restart(options: Pick<TestClusterOptions, "machines"> = {}): Promise<void> {
+    requireKnown("restart", options, { machines: true });
+    if (this.#isClosed) throw new Closed();
+    this.#code = checked(options.machines ?? this.#code);
+    this.#node.restart(this.#code);
+    this.#session.askAgain();
+    this.#wake();
+    const ready = Promise.all(this.#code.map((machine) => this.#machines.callsOf(machine).ready()));
+    await ready.finally(() => this.#settled().then(() => this.#reportFailures()));
+  }
+
+  /** Ends calls, subscriptions, workers and schedules. Rejects if a timer has failed since the last `advance`. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#session.close();
+    // Workers and schedules notice it at their next tick, and tell their handlers.
+    this.#time.runAll();
+    this.#reportFailures();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #wake(): void {
+    if (!this.#wantsTurn) setImmediate(() => this.#turn());
+    this.#wantsTurn = true;
+  }
+
+  #turn(): void {
+    this.#wantsTurn = false;
+    if (this.#isClosed) return;
+    const { wakeInMs, notices } = this.#session.turn(this.now);
+    this.#timerAtMs = this.now + wakeInMs;
+    this.#failures.push(...notices.slice(0, maxFailures - this.#failures.length));
+    if (wakeInMs === 0 || this.#session.isBusy) this.#wake();
+  }
+
+  async #settled(): Promise<void> {
+    for (let quiet = 0; quiet < quietTurns; quiet = this.#wantsTurn ? 0 : quiet + 1) {
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+  }
+
+  #reportFailures(): void {
+    if (this.#failures.length > 0) throw new Error(this.#failures.splice(0).join("\n"));
+  }
+}
+
+function checked(machines: readonly MachineDefinition[]): readonly MachineDefinition[] {
+  if (!isDefinitions(machines)) {
+    throw new TypeError("machines: expected a list of results of defineMachine");
+  }
+  const fault = faultOfNames(machines);
+  if (fault !== undefined) throw new TypeError(`machines: ${fault}`);
+  return machines;
+}

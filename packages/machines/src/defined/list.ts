@@ -1,0 +1,14 @@
+/** Checks the option `machines`. */
+import { builtInMachines } from "../built-in.ts";
+import type { MachineDefinition } from "./definition.ts";
+
+export function isDefinitions(value: unknown): boolean {
+  return Array.isArray(value) && value.every((each) => typeof each?.commands === "object" && "url" in each);
+}
+
+/** Describes the first name that cannot be used. */
+export function faultOfNames(machines: readonly MachineDefinition[]): string | undefined {
+  const names = [...builtInMachines, ...machines].map(({ name }) => name);
+  const twice = names.find((name, index) => names.indexOf(name) !== index);
+  return twice && `two machines have the name ${twice}; list only the newest version`;
+}
