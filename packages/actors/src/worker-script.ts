@@ -45,7 +45,7 @@ export function startWorker({ name, beside }: Script, options: WorkerOptions): W
     ...options,
     // The module of a machine may read the arguments of the program.
     argv: process.argv.slice(2),
-    resourceLimits: { maxYoungGenerationSizeMb: youngMegabytes },
+    resourceLimits: { maxYoungGenerationSizeMb: youngMegabytes, ...options.resourceLimits },
     ...(isTyped ? { execArgv: [] } : {}),
   });
 }

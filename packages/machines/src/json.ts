@@ -74,14 +74,23 @@ export function jsonMachine<State, Command = unknown, Reply = unknown, Query = u
     ...(version === undefined ? {} : { version }),
     apply(command, reply) {
       const bytes = command.raw(command.remaining, "JSON");
-      const change = new Change([root]);
+      const run = (state: State): Reply => finished("apply", apply(state, finished("parse", parse(readSent(bytes)))));
       record.clear();
-      const answer = refusing(() => {
-        const [state] = viewOf(change);
-        const result = finished("apply", apply(state, finished("parse", parse(readSent(bytes)))));
-        change.write(record);
-        return result;
-      });
+      const answer = refusing(() =>
+        onViewOrCopy(
+          root,
+          (change) => {
+            const result = run(viewOf(change)[0]);
+            change.write(record);
+            return result;
+          },
+          (copy) => {
+            const result = run(copy);
+            root = [decodeState(encodeState(copy))];
+            return result;
+          },
+        ),
+      );
       try {
         encodeAnswer(reply, answer);
       } catch (failure) {
@@ -94,13 +103,14 @@ export function jsonMachine<State, Command = unknown, Reply = unknown, Query = u
     },
     query(question, reply) {
       const bytes = question.raw(question.remaining, "JSON");
-      refusing(() => {
-        const [state] = viewOf(new Change([root]));
+      const ask = (state: State): unknown =>
+        query === undefined ? root[0] : finished("query", query(state, trusted<Query>(readSent(bytes))));
+      refusing(() =>
         encodeAnswer(
           reply,
-          query === undefined ? root[0] : finished("query", query(state, trusted<Query>(readSent(bytes)))),
-        );
-      });
+          onViewOrCopy(root, (change) => ask(viewOf(change)[0]), ask),
+        ),
+      );
     },
     // The properties keep the order in which they were added, because a machine may depend on this order. It is the
     // same on every node.
@@ -112,6 +122,25 @@ export function jsonMachine<State, Command = unknown, Reply = unknown, Query = u
       root = [decodeState(textOf(bytes))];
     },
   };
+}
+
+/**
+ * Views cannot be cloned or frozen, and lack methods such as `hasOwnProperty`. A start runs the logged commands again, and none
+ * of them may be refused for that. So a function that fails like this runs again on a copy, which costs as much as a snapshot.
+ */
+function onViewOrCopy<State, Result>(
+  root: [State],
+  onView: (change: Change) => Result,
+  onCopy: (copy: State) => Result,
+): Result {
+  try {
+    return onView(new Change([root]));
+  } catch (failure) {
+    const mayBeOfView = (error: unknown): boolean =>
+      error instanceof TypeError || Object(error).name === "DataCloneError";
+    if (!mayBeOfView(failure) && !mayBeOfView(Object(failure).cause)) throw failure;
+    return onCopy(decodeState(encodeState(root[0])));
+  }
 }
 
 const asynchronous =

@@ -228,3 +228,22 @@ describe("a command with a value that JSON lacks is refused, with the place:", (
     expect(Buffer.from(writer.take()).toString()).toBe("null");
   });
 });
+
+test("a command that needs real objects runs, as it did when it was logged", () => {
+  const machine = jsonMachine<{ settings: { max: number }; history: object[] }, string, unknown>({
+    name: "real/1",
+    initial: () => ({ settings: { max: 1 }, history: [] }),
+    apply(state, command) {
+      state.settings.max += 1;
+      if (command === "clone") state.history.push(structuredClone(state.settings));
+      if (command === "freeze") Object.freeze(state.history);
+      // oxlint-disable-next-line no-prototype-builtins
+      if (command === "ask" && state.hasOwnProperty("history")) state.history.push({});
+      if (command === "fail") throw new TypeError("no");
+      return state;
+    },
+  });
+  for (const command of ["clone", "freeze", "ask"]) applied(machine, command);
+  expect(() => applied(machine, "fail")).toThrow("no");
+  expect(applied(machine, "other")).toEqual({ settings: { max: 5 }, history: [{ max: 2 }, {}] });
+});
