@@ -15,6 +15,8 @@ export const defaultCallLimitMs = 10_000;
 const beginFactor = 12;
 /** Looks are counted in place of time, so that a process that was paused aborts nothing. */
 const lookMs = 50;
+/** The drafts of a large call live until it ends. With less room for new objects, copying them would double its time. */
+const resourceLimits = { maxYoungGenerationSizeMb: 48 };
 
 export interface ExecutorOptions {
   readonly node: number;
@@ -87,7 +89,7 @@ export class ExecutorHandle implements ExecutorLink {
     const { port1: port, port2 } = new MessageChannel();
     const progress = new Float64Array(new SharedArrayBuffer(8 * progressField.end));
     const workerData: ExecutorSettings = { modules, port: port2, progress };
-    const options = { name: `node ${node} executor`, workerData, transferList: [port2] };
+    const options = { name: `node ${node} executor`, workerData, transferList: [port2], resourceLimits };
     const thread = {
       worker: startWorker({ name: "executor-thread", beside: import.meta.url }, options),
       port,

@@ -10,6 +10,8 @@ export type Roots = readonly [state: object, timers: Timers];
 
 /** Fewer writes than this are not worth a new base. */
 const minWritesBytes = 256 * 1024;
+/** The writes may reach this share of their base. A byte of them takes longer to load, and a failover waits for that. */
+const writesShare = 0.5;
 /** A base is written this many times as fast as the writes that come meanwhile. */
 const rebaseSpeed = 8;
 /** A base that only corrects the size follows the last one after this long, and a further millisecond for each of these bytes. */
@@ -97,7 +99,7 @@ export class Machine {
     if (writesBytes === 0) return false;
     const hasShrunk = baseBytes > minWritesBytes && this.sizeBytes < journal.sizeAtBase / 2;
     const mayRecount = this.needsRecount && nowMs > basedAtMs + recountMs + baseBytes / recountBytesPerMs;
-    return writesBytes > Math.max(baseBytes, minWritesBytes) || hasShrunk || mayRecount;
+    return writesBytes > Math.max(baseBytes * writesShare, minWritesBytes) || hasShrunk || mayRecount;
   }
 
   #writePiece(batch: ByteWriter, pieceBytes: number, nowMs: number): void {
