@@ -37,9 +37,10 @@ test("the peer needs its code once, and then neither its folder nor its backup d
   peers.start(0, [0], [...named, ...backup, ...code]);
   await expectWhole(peers);
   await expect.poll(() => peers.logs[0], patiently).toContain("has backed up a snapshot");
+  // The cluster may not have recorded a digest since.
+  await expect.poll(() => run(["backup", "verify", ...backup, ...broken]), patiently).toMatchObject({ code: 0 });
   await peers.stop(0);
   expect(await run(["recover", "--data", peers.dataOf(0), "--dry-run"])).toMatchObject({ code: 0 });
-  expect(await run(["backup", "verify", ...backup, ...broken])).toMatchObject({ code: 0 });
 
   await peers.wipe(0);
   expect(await run(["backup", "restore", ...backup, "--data", peers.dataOf(0)])).toMatchObject({ code: 0 });

@@ -5,9 +5,10 @@ import { internalsOf } from "@synod/client/internal";
 import { schedules } from "@synod/machines/internal";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { Cluster } from "../src/index.ts";
 import { account } from "./auctions.ts";
+import { importers, seatsWithReport } from "./reported-imports.ts";
 import { newFolder } from "./folders.ts";
 import { patient } from "./load.ts";
 import { seats, SoldOut } from "./released-machines.ts";
@@ -162,4 +163,19 @@ test("machines of 80e01a96 need their code once, and then open whole without it"
   expect(await cluster.client().get("key", patient)).toBe("value");
   expect(await cluster.queue("mails").counts(patient)).toMatchObject({ waiting: 2 });
   expect(notices).toEqual([]);
+});
+
+test("the replicas' thread imports the machines only at the first start, even if the cluster closes at once", async () => {
+  const data = newFolder();
+  cpSync(join(released, "format-4-with-timers"), data, { recursive: true });
+  const channel = new BroadcastChannel(importers);
+  onTestFinished(() => channel.close());
+  const threads: unknown[] = [];
+  channel.addEventListener("message", (message) => threads.push(Object(message).data));
+  for (const isImported of [true, false]) {
+    const cluster = await Cluster.start({ data, placement: "cluster", machines: [seatsWithReport] });
+    const learner = (await cluster.status()).roles.find(({ role }) => role === "learner");
+    await cluster.close();
+    expect(threads.includes(learner?.report?.thread)).toBe(isImported);
+  }
 });

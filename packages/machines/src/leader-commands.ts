@@ -6,7 +6,6 @@ import { convertKind, earlierKind } from "./migrations/kinds.ts";
 const leaderKinds: ReadonlySet<number> = new Set([
   ...Object.values(timeKind),
   ...Object.values(journalKind),
-  earlierKind.command,
   earlierKind.activate,
   convertKind,
 ]);

@@ -50,13 +50,17 @@ export class Journals {
   /** Gets each batch that was applied. The bytes are valid only during the call. */
   onBatch: ((batch: readonly Uint8Array[]) => void) | undefined;
   readonly #byName = new Map<string, Journal>();
-  /** The latest time that a command has seen. */
   #nowMs = 0;
   #incomplete: Blocks | undefined;
   #replies: RanRequest[] = [];
 
   static takes(kind: number | undefined): boolean {
     return kind === journalKind.claim || kind === journalKind.part;
+  }
+
+  /** The latest time that a command has seen. */
+  get nowMs(): number {
+    return this.#nowMs;
   }
 
   get names(): Iterable<string> {

@@ -160,9 +160,9 @@ const planOf = Effect.fnUntraced(function* (
   return isDefault ? plan : (yield* checkOptions({ protocol, nodes, quorums })).plan;
 });
 
-/** Writes of keys have marks, and commands of machines have the time of the log. */
+/** Writes of keys have marks, and the commands of machines have times of their own. */
 function timeOfLastWrite({ store }: Replayer): number | undefined {
-  return store && (Math.max(store.marks.at(-1)?.atMs ?? 0, store.nowMs) || undefined);
+  return store && (Math.max(store.marks.at(-1)?.atMs ?? 0, store.nowMs, store.journals?.nowMs ?? 0) || undefined);
 }
 
 function changesAfter({ machine }: Replica, revision: number | undefined): readonly Change[] | undefined {

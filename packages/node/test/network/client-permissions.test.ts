@@ -55,6 +55,8 @@ test.each<[what: string, allowed: string, message: ClientMessage]>([
   ["a request for messages", "read write administer", { kind: "Follow" }],
   ["a put", "write administer", requestOf(put)],
   ["a command for a machine of the user", "write administer", commandFor("counter")],
+  // The replica tells its sender to upgrade.
+  ["a command of an earlier client for a machine", "write administer", requestOf((command) => command.u8(30))],
   ["a plain message", "write administer", { kind: "Publish" }],
   ["a change of members", "administer", { kind: "Reconfigure" }],
   ["a change of the leader", "administer", { kind: "Transfer" }],
