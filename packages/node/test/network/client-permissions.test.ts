@@ -1,6 +1,6 @@
 import {
   encodeCheck,
-  encodeMachineCommand,
+  encodeCommand,
   encodePut,
   encodeRead,
   encodeRecordCommand,
@@ -43,7 +43,7 @@ function queryOf(write: Write): Uint8Array {
 
 const inLog = (write: Write): ClientMessage => ({ kind: "Request", command: encodeRead(sender, queryOf(write)) });
 const commandFor = (machine: string): ClientMessage =>
-  requestOf((command) => encodeMachineCommand(command, { machine, name: "add", input: [] }));
+  requestOf((command) => encodeCommand(command, { machine, version: 1, name: "add", input: [] }));
 const recordCommand = (record: string): ClientMessage =>
   requestOf((command) => encodeRecordCommand(command, { record, name: "add", input: [] }));
 const check = encodeCheck({ step: "compare", node: 1, slot: 0, digest: 0 });
