@@ -39,3 +39,6 @@ export { schedules, type ScheduleStatus } from "./jobs/schedules.ts";
 export { encodeClaim, encodePart, journalKind, Journals, type BatchPart } from "./journal/journals.ts";
 export { outputOf } from "./standard-schema.ts";
 export { withoutMachines } from "./backup.ts";
+export { applyWrites } from "./data/writes.ts";
+export type { Roots } from "./executor/machine.ts";
+export { readClock, readItems, readReply, type Item } from "./journal/items.ts";

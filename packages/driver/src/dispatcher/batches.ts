@@ -3,7 +3,7 @@ import { encodeDue, encodePart, type BatchPart } from "@synod/machines/internal"
 import type { Address } from "@synod/protocol";
 
 /** A batch is cut into parts of this size, so that each fits into a slot, and commands of the store come in between. */
-const partBytes = 256 * 1024;
+const defaultPartBytes = 256 * 1024;
 /** Parts of at most this size together are under way. */
 const windowBytes = 2 * 1024 * 1024;
 /** Without progress, they are proposed again after this time. It doubles up to the second value. */
@@ -15,6 +15,7 @@ export interface BatchesOptions {
   readonly from: Address;
   readonly propose: (entry: Uint8Array) => void;
   readonly nowMs: () => number;
+  readonly partBytes: number | undefined;
 }
 
 export class Batches {
@@ -46,6 +47,7 @@ export class Batches {
   }
 
   add(bytes: Uint8Array): void {
+    const { partBytes = defaultPartBytes } = this.#options;
     for (let at = 0; at < bytes.length; at += partBytes) {
       const [number, isLast] = [++this.#lastPart, at + partBytes >= bytes.length];
       this.#parts.push({ epoch: this.epoch, number, isLast, bytes: bytes.subarray(at, at + partBytes) });

@@ -44,6 +44,8 @@ export interface DispatcherOptions extends SuccessorsOptions {
   readonly after: (delayMs: number, job: () => void) => void;
   /** Gets failures that no caller gets. */
   readonly notify: (notice: string) => void;
+  /** In place of the size into which batches are cut. */
+  readonly partBytes?: number | undefined;
 }
 
 /** Later times need no timer, because a tick comes first. */
@@ -196,8 +198,14 @@ export class Dispatcher {
   }
 
   #takeCharge(epoch: number): void {
-    const { nowMs } = this.#options;
-    this.#batches = new Batches({ epoch, from: this.#address, propose: (entry) => this.#propose(entry), nowMs });
+    const { nowMs, partBytes } = this.#options;
+    this.#batches = new Batches({
+      epoch,
+      from: this.#address,
+      propose: (entry) => this.#propose(entry),
+      nowMs,
+      partBytes,
+    });
     [this.#claim, this.#wakeAtMs] = [undefined, 0];
   }
 

@@ -8,8 +8,8 @@ import { TimerHeap, type Timers } from "./timer-heap.ts";
 
 export type Roots = readonly [state: object, timers: Timers];
 
-/** Fewer writes than this are not worth a new base. */
-const minWritesBytes = 256 * 1024;
+/** The size of a piece of a new base. Fewer writes than this are not worth one. */
+const defaultPieceBytes = 256 * 1024;
 /** The writes may reach this share of their base. A byte of them takes longer to load, and a failover waits for that. */
 const writesShare = 0.5;
 /** A base is written this many times as fast as the writes that come meanwhile. */
@@ -64,16 +64,16 @@ export class Machine {
   }
 
   /** Adds the changes of this turn to its batch, and a piece of the next base if the journal needs one. */
-  endTurn(batch: ByteWriter, nowMs: number): void {
+  endTurn(batch: ByteWriter, nowMs: number, pieceBytes = defaultPieceBytes): void {
     const [{ length: writesBytes }, start] = [this.writes, batch.length];
     if (writesBytes > 0) writeItem(batch, "writes", this.name, this.writes.take(Math.min(2 * writesBytes, partBytes)));
     this.#journal.writesBytes += writesBytes;
     if (this.#rebase !== undefined) this.#rebase.writesBytes += writesBytes;
-    else if (this.#needsBase(nowMs)) {
+    else if (this.#needsBase(nowMs, pieceBytes)) {
       this.#rebase = { value: new ValueWriter(this.roots), sizeBefore: this.sizeBytes, baseBytes: 0, writesBytes: 0 };
       beginItem(batch, "rebase", this.name);
     }
-    this.#writePiece(batch, Math.max(partBytes, rebaseSpeed * Math.min(writesBytes, partBytes)), nowMs);
+    this.#writePiece(batch, Math.max(pieceBytes, rebaseSpeed * Math.min(writesBytes, pieceBytes)), nowMs);
     if (batch.length > start) this.summarize(batch);
   }
 
@@ -92,7 +92,7 @@ export class Machine {
     this.changes += 1;
   }
 
-  #needsBase(nowMs: number): boolean {
+  #needsBase(nowMs: number, minWritesBytes: number): boolean {
     const journal = this.#journal;
     const { baseBytes, writesBytes, basedAtMs } = journal;
     journal.sizeAtBase ||= this.sizeBytes;

@@ -66,6 +66,8 @@ export interface ExecutorHost {
   readonly random: () => number;
   /** What the objects of all machines may take of its heap. */
   readonly heapBytes: number;
+  /** In place of the size of a piece of a new base, and of the fewest writes that are worth one. */
+  readonly pieceBytes?: number | undefined;
   /** Called before each step, and with the kind 0 after it. */
   readonly enter: (kind: number, first: number, second: number) => void;
 }
