@@ -78,6 +78,8 @@ export interface Life {
   readonly isHarmed: () => boolean;
   /** Continues a long task later, unless the role has ended then. */
   readonly later: (job: () => void) => void;
+  /** Runs a job after a time, unless the role has ended then. */
+  readonly after: (delayMs: number, job: () => void) => void;
   /** The current probabilities of lies. */
   readonly lies: Readonly<Lies>;
   /** Counts a lie as a fault. */

@@ -8,7 +8,7 @@ import { limits, type Value } from "@synod/protocol";
 import { ReplyReader } from "@synod/machines";
 import { crc32c, DecodeError } from "@synod/wire";
 import type { Report } from "../base/violation.ts";
-import { SessionModel, type RequestRun, type SlotEffect } from "./sessions.ts";
+import { SessionModel, type ExecutedBy, type RequestRun, type SlotEffect } from "./sessions.ts";
 import { CommandSum, refusedAnswer, type AppliedSlot } from "./watched-machine.ts";
 
 /** The record of a command. Commands with the same bytes share one record. */
@@ -47,6 +47,11 @@ export class OnceChecker {
     return this.#model.forgotten;
   }
 
+  /** Also follows the requests that executors run. */
+  followExecutors(executedBy: ExecutedBy): void {
+    this.#model.executedBy = executedBy;
+  }
+
   /** A client asks for a command. */
   asks(command: Uint8Array): void {
     this.#record(command).asked += 1;
@@ -65,7 +70,7 @@ export class OnceChecker {
 
   /** The value of the next slot is chosen. @returns the requests that run in it */
   chosen(slot: number, value: Value): readonly RequestRun[] {
-    let effect: SlotEffect = { runs: [], repeated: [] };
+    let effect: SlotEffect = { runs: [], repeated: [], executed: [] };
     try {
       effect = this.#model.apply(slot, value);
     } catch (failure) {
@@ -79,6 +84,11 @@ export class OnceChecker {
         // No client has requested commands that were due. Running them twice is harmless.
         if (run.session !== 0) this.#runs(run, this.#record(command));
       }
+    }
+    for (const { run, before } of effect.executed) {
+      if (before !== undefined) this.#report("once", `${show(before)}, and again at slot ${slot}`);
+      for (const command of run.commands) this.#runs(run, this.#record(command));
+      this.#knowAnswers(run);
     }
     this.#expected.set(slot, { ...effect, commands });
     this.repeated += effect.repeated.length;
@@ -141,11 +151,15 @@ export class OnceChecker {
       at += run.commands.length;
       if (run.answers !== undefined) continue;
       run.answers = own;
-      for (const [index, command] of run.commands.entries()) {
-        const answer = own[index];
-        const { answers: known } = this.#record(command);
-        if (answer !== undefined && known !== "unknown") known.add(answer);
-      }
+      this.#knowAnswers(run);
+    }
+  }
+
+  #knowAnswers({ commands, answers }: RequestRun): void {
+    for (const [index, command] of commands.entries()) {
+      const answer = answers?.[index];
+      const { answers: known } = this.#record(command);
+      if (answer !== undefined && known !== "unknown") known.add(answer);
     }
   }
 

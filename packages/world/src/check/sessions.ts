@@ -5,7 +5,9 @@
  * §6.3). When there are too many sessions, the one that was used longest ago ends.
  */
 import type { Value } from "@synod/protocol";
+import { crc32c } from "@synod/wire";
 import { readEntries, type ChosenEntry } from "./entries.ts";
+import { refusedAnswer } from "./watched-machine.ts";
 
 /** A request that runs, or commands that were due. Those belong to no session, and their session is 0. */
 export interface RequestRun {
@@ -17,11 +19,23 @@ export interface RequestRun {
   answers: readonly number[] | undefined;
 }
 
+/** A request that an executor has run. The log has only its writes and replies. */
+export interface ExecutedRequest extends Pick<RequestRun, "session" | "sequence" | "commands"> {
+  readonly acknowledged: number;
+  /** Undefined for a command that was refused. */
+  readonly replies: readonly (Uint8Array | undefined)[];
+}
+
+/** Returns the requests that take effect with a chosen command that was due. */
+export type ExecutedBy = (slot: number, command: Uint8Array) => readonly ExecutedRequest[];
+
 /** The effect of a slot. */
 export interface SlotEffect {
   readonly runs: readonly RequestRun[];
   /** Requests in this slot that had run before. */
   readonly repeated: readonly RequestRun[];
+  /** Requests of executors, with their earlier run if they had one. */
+  readonly executed: readonly { readonly run: RequestRun; readonly before: RequestRun | undefined }[];
 }
 
 interface Session {
@@ -47,6 +61,7 @@ export class SessionModel {
 
   /** How many sessions were forgotten because there were too many. */
   forgotten = 0;
+  executedBy: ExecutedBy | undefined;
 
   isOpen(session: number): boolean {
     return this.#sessions.get(session)?.isOpen === true;
@@ -64,14 +79,30 @@ export class SessionModel {
   apply(slot: number, value: Value): SlotEffect {
     const runs: RequestRun[] = [];
     const repeated: RequestRun[] = [];
+    const executed: SlotEffect["executed"][number][] = [];
     for (const entry of readEntries(value)) {
       if (entry.kind === "open") this.#open(entry.nonce);
       else if (entry.kind === "request") this.#request(slot, entry, runs, repeated);
       else if (entry.kind === "close") this.#close(entry.session);
-      else if (entry.kind === "due")
+      else if (entry.kind === "due") {
         runs.push({ slot, session: 0, sequence: 0, commands: entry.commands, answers: undefined });
+        const requests = entry.commands.flatMap((command) => this.executedBy?.(slot, command) ?? []);
+        for (const request of requests) executed.push(this.#executed(slot, request));
+      }
     }
-    return { runs, repeated };
+    return { runs, repeated, executed };
+  }
+
+  /** It takes effect even if its session has ended meanwhile. */
+  #executed(slot: number, request: ExecutedRequest): SlotEffect["executed"][number] {
+    const { session: id, sequence, acknowledged, commands, replies } = request;
+    const answers = replies.map((reply) => (reply === undefined ? refusedAnswer : crc32c(reply)));
+    const [run, session] = [{ slot, session: id, sequence, commands, answers }, this.#sessions.get(id)];
+    const before = session?.runs.get(sequence);
+    if (this.#used.delete(id)) this.#used.add(id);
+    if (session !== undefined) session.next = Math.max(session.next, acknowledged, sequence + 1);
+    session?.runs.set(sequence, run);
+    return { run, before };
   }
 
   #open(nonce: number): void {

@@ -1,6 +1,6 @@
 /** Wraps a state machine, and reports the applied commands and their answers to the checkers. */
 import { RefusalError, type Recent, type StateMachine } from "@synod/machines";
-import { isExhaustion, unnamedWrites, unnamedWritesOf } from "@synod/machines/internal";
+import { isExhaustion, unnamedWrites, unnamedWritesOf, type RanRequest } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
 import { ByteReader, byteString, crc32c, DecodeError, type ByteWriter } from "@synod/wire/internal";
 import type { Report } from "../base/violation.ts";
@@ -72,6 +72,10 @@ export class WatchedMachine implements StateMachine {
 
   get migrations(): number {
     return this.#machine.migrations ?? 0;
+  }
+
+  takeReplies(): readonly RanRequest[] {
+    return this.#machine.takeReplies?.() ?? [];
   }
 
   [unnamedWrites](slot: number): Iterable<string> | undefined {

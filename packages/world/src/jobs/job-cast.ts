@@ -1,10 +1,10 @@
 /** Runs of Multi-Paxos whose clients use what needs the time in the log: a queue, a schedule, and keys with a deadline. */
-import { builtInMachines, newStore, StoreWithMachines, type MachineDefinition } from "@synod/machines/internal";
+import { builtInMachines, newStore, type MachineDefinition } from "@synod/machines/internal";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
+import { Executions } from "../machines/executions.ts";
 import { hostingCast, type HostingCast } from "../machines/hosting.ts";
 import type { Setting } from "../protocol.ts";
 import { accessOf, type MultiProtocol } from "../protocols/multi/multi.ts";
-import { keyValueWorkload } from "../workloads/key-value.ts";
 import { DeadlinePerson } from "./deadline-person.ts";
 import { Instance } from "./instance.ts";
 import type { JobPersonOptions } from "./job-person.ts";
@@ -40,20 +40,18 @@ export function jobCast(setting: Setting, machines: readonly MachineDefinition[]
   const { report } = setting;
   const randomness = setting.randomness.stream("job-cast");
   const now = (): number => startMs + setting.now() / microsecondsPerMillisecond;
-  const failed = (message: string): void => report("machine", message);
   let watched: JobPersonOptions["watched"] = (session) => session;
   const cast = hostingCast(
-    { ...setting, machine: newStore, workload: keyValueWorkload },
+    { ...setting, machine: newStore },
     {
       clocks: { of: (node) => now() + ((node * 7) % skewMs) - skewMs / 2 },
-      alwaysConnects: true,
+      executions: new Executions({ chosen: () => undefined }, report, setting.reached),
       // As on real nodes that run only the built-in machines.
       comparisonMs: 10_000,
       codeOf: () => machines,
-      newMachine: (_node, store, _code, time) => new StoreWithMachines(store, time),
+      checkedBy: (checkers) => (watched = (session) => checkers.watchedSession(session)),
       failed: (node, { message }) => report("replicas", `node ${node} raises an alarm: ${message}`),
     },
-    { checkedBy: (checkers) => (watched = (session) => checkers.watchedSession(session)) },
   );
   const everyMs = randomness.pick([100, 250, 600]);
   const queue = new QueueChecker(report, skewMs);

@@ -1,6 +1,6 @@
 /** What producers and instances of a service have in common: they reach the cluster as the real client does. */
 import type { Session } from "@synod/client";
-import { pause, type Link } from "@synod/client/internal/routines";
+import type { Link } from "@synod/client/internal/routines";
 import { ProcessPerson, type ProcessPersonOptions } from "../protocols/stores/process-person.ts";
 import type { QueueChecker } from "./queue-checker.ts";
 
@@ -30,7 +30,7 @@ export abstract class JobPerson extends ProcessPerson {
    */
   protected link(sends?: () => () => void): Link {
     const { process } = this;
-    const session = this.#watched(process.session);
+    const session = this.#watched(process.session.stayAtLeader());
     const link: Link = {
       session: {
         submitQuery: session.submitQuery,
@@ -47,7 +47,6 @@ export abstract class JobPerson extends ProcessPerson {
       },
       time: process.time,
       isClosed: () => false,
-      // Calls that come before the machine has begun are refused, and the worker repeats them.
       soon: (run) => this.surroundings.after(0, () => process.isOver || run()),
     };
     return link;

@@ -1,12 +1,13 @@
 /** The calls that simulated clients make of a defined machine, and the check that their answers are linearizable. */
 import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "@synod/client/internal";
 import type { HistoryEvent } from "@synod/linearizability";
-import { encodeCommand, encodeQuery, readOutcome, readQueryReply } from "@synod/machines/internal";
+import { encodeCommand, encodeQuery, readOutcome } from "@synod/machines/internal";
 import type { MachineDefinition } from "@synod/machines/internal";
-import { ByteWriter, crc32c, type ByteReader } from "@synod/wire";
+import { ByteWriter } from "@synod/wire";
 import type { Randomness } from "../base/randomness.ts";
 import type { Report } from "../base/violation.ts";
 import { WorkloadError, type Operation, type Workload } from "../workloads/workload.ts";
+import type { Executions } from "./executions.ts";
 import { showCall } from "./show.ts";
 
 /** A command or query that a simulated client makes. */
@@ -49,16 +50,17 @@ class Call implements MachineCall {
   }
 }
 
-/** An answer in the history: the slots whose state explains it. */
+/** An answer in the history: the numbers of the chosen states that explain it. */
 interface Explained {
-  readonly slots: readonly number[];
+  readonly states: readonly number[];
 }
 
-/** @param slotsOf the slots in which a command has run with an outcome, by the checksums of both */
+/** @param callerVersion the version of the program that makes the next call */
 export function machineWorkload<Machine extends MachineDefinition>(
   { name: machine, commands, queries, errors }: Machine,
   next: NextCall<Machine>,
-  slotsOf: (command: number, outcome: number) => readonly number[],
+  statesOf: Executions["statesOf"],
+  callerVersion: () => number,
 ): Workload {
   const names = [...Object.keys(commands), ...Object.keys(queries)];
   const calls = Object.fromEntries(names.map((name) => [name, (input: unknown) => new Call(name, input)]));
@@ -72,15 +74,7 @@ export function machineWorkload<Machine extends MachineDefinition>(
       const isCommand = Object.hasOwn(commands, name);
       // The test may change the input after this.
       const bytes = new ByteWriter(64);
-      (isCommand ? encodeCommand : encodeQuery)(bytes, { machine, name, input });
-      const readCommand = (reply: ByteReader) => ({
-        slots: slotsOf(crc32c(bytes.view()), crc32c(reply.source, reply.offset, reply.endOffset)),
-        outcome: readOutcome(reply, errors),
-      });
-      const readQuery = (reply: ByteReader) => {
-        const { slot, outcome } = readQueryReply(reply, errors);
-        return { slots: [slot], outcome };
-      };
+      (isCommand ? encodeCommand : encodeQuery)(bytes, { machine, version: callerVersion(), name, input });
       return {
         kind: isCommand ? "command" : "query",
         f: name,
@@ -88,9 +82,11 @@ export function machineWorkload<Machine extends MachineDefinition>(
         value: showCall(name, input),
         encode: (writer) => writer.raw(bytes.view()),
         decode(reply): Explained {
-          const { slots, outcome } = (isCommand ? readCommand : readQuery)(reply);
-          if (outcome !== undefined && "answer" in outcome) take?.(outcome.answer);
-          return { slots: [...slots] };
+          const states = statesOf(bytes.view(), reply.source.subarray(reply.offset, reply.endOffset));
+          if (!isCommand) reply.integer("id");
+          const outcome = readOutcome(reply, errors);
+          if ("answer" in outcome) take?.(outcome.answer);
+          return { states };
         },
       };
     },
@@ -98,22 +94,22 @@ export function machineWorkload<Machine extends MachineDefinition>(
 }
 
 /**
- * The log orders all commands, and each answer comes from the state of a slot. So the answers are linearizable if no call
- * has an earlier slot than one that was answered before it began (Herlihy and Wing, Linearizability, 1990, §2.2).
+ * The log orders all batches, and each answer comes from the state after one. So the answers are linearizable if no call
+ * has an earlier state than one that was answered before it began (Herlihy and Wing, Linearizability, 1990, §2.2).
  */
 export function checkOrder(events: readonly HistoryEvent[], report: Report): void {
-  let answeredSlot = 0;
-  const begun = new Map<number, { readonly call: unknown; readonly minSlot: number; readonly from: number }>();
+  let answered = 0;
+  const begun = new Map<number, { readonly call: unknown; readonly least: number; readonly from: number }>();
   for (const { type, process, value, time } of events) {
-    if (type === "invoke") begun.set(process, { call: value, minSlot: answeredSlot, from: time });
+    if (type === "invoke") begun.set(process, { call: value, least: answered, from: time });
     const start = begun.get(process);
     if (type !== "ok" || start === undefined) continue;
-    const { call, minSlot, from } = start;
-    const slot = (value as Explained).slots.find((each) => each >= minSlot);
-    if (slot === undefined) {
-      const why = `the answer to ${call} is older than slot ${minSlot}, which a client had seen before the call`;
+    const { call, least, from } = start;
+    const state = Math.min(...(value as Explained).states.filter((each) => each >= least));
+    if (state === Infinity) {
+      const why = `the answer to ${call} is older than batch ${least}, which a client had seen before the call`;
       return report("linearizability", why, { from, until: time });
     }
-    answeredSlot = Math.max(answeredSlot, slot);
+    answered = Math.max(answered, state);
   }
 }

@@ -1,121 +1,175 @@
 /**
- * Checks the executions of a defined machine. Each must have the same effect on all nodes and after each restart, and
- * each timer must run once, and not early.
+ * Finds out which runs of users' code the log has chosen, and in which order. A state of the machines has the number of the batches
+ * that lead to it. It checks that an epoch has one executor, and that no answer leaves before its state is chosen.
  */
-import { readPlainData, writePlainData, type Timer } from "@synod/machines/internal";
-import { ByteReader, byteString, ByteWriter, crc32c } from "@synod/wire/internal";
+import { readCount, readReply, ReplyReader, stepKind, type Item, type Roots } from "@synod/machines/internal";
+import { ByteReader, crc32c } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";
-import type { Execution, Observation, ObservedQuery, Observer } from "./observed-machine.ts";
-import { showCall, showDifference } from "./show.ts";
+import { ChosenBatches } from "../check/batches.ts";
+import { readEntries } from "../check/entries.ts";
+import type { ExecutedRequest } from "../check/sessions.ts";
+import { sameValue } from "../check/values.ts";
+import { itemsOf, load } from "./loaded.ts";
+import type { CodeRun, TakenTurn } from "./simulated-executor.ts";
 
-export interface ExecutionsOptions {
-  readonly report: Report;
-  readonly reached: Tally;
-  /** Called once for each execution, in the order of the log, with a copy of the state after it. */
-  readonly first: (state: unknown, execution: Execution) => void;
+/** A command or query of a client. */
+export interface AnsweredCall {
+  readonly bytes: Uint8Array;
+  /** Undefined if it was refused. */
+  readonly reply: Uint8Array | undefined;
 }
 
-const advice =
-  "use only the state, the input and the context: now instead of Date.now() or new Date(), random() instead of " +
-  "Math.random(), and the state instead of other variables";
+export interface ChosenBatch {
+  readonly number: number;
+  readonly slot: number;
+  readonly items: readonly Item[];
+  readonly runs: readonly CodeRun[];
+  /** The commands of clients, and the run of each. One that was refused or aborted may have none. */
+  readonly calls: readonly (AnsweredCall & { readonly run: CodeRun | undefined })[];
+  readonly aborts: TakenTurn["turn"]["aborts"];
+}
 
-export class Executions implements Observer {
-  readonly #options: ExecutionsOptions;
-  /** The effect of the first execution at each place in the log. */
-  readonly #effects = new Map<string, { readonly bytes: Uint8Array; readonly checksum: number }>();
-  /** The slots in which a command has run, by the checksums of the command and its outcome. */
-  readonly #slots = new Map<string, number[]>();
-  /** The answers of each query, by its name, its input and the state. */
-  readonly #answers = new Map<string, Set<string>>();
-  readonly #ranTimers = new Set<number>();
-  /** The timers that wait after the last execution. */
-  timers: readonly Timer[] = [];
+export interface Judge {
+  /** Gets each batch once, in the order of the log. `Executions.machines` do not have it yet. */
+  chosen(batch: ChosenBatch): void;
+  /** An answer from a chosen state leaves its node. */
+  answered?(state: number, query: AnsweredCall): void;
+  /** The journals of a node should have this state. */
+  holds?(state: number, node: number, items: readonly Uint8Array[]): void;
+}
 
-  constructor(options: ExecutionsOptions) {
-    this.#options = options;
+/** A state that may not be chosen yet. */
+interface Seen {
+  number: number | undefined;
+}
+
+export class Executions {
+  /** The machines after all chosen batches. */
+  readonly machines = new Map<string, Roots>();
+  readonly #judge: Judge;
+  readonly #report: Report;
+  readonly #reached: Tally;
+  readonly #batches: ChosenBatches;
+  /** For each epoch, its executor, its batches that are not chosen yet, and the state after the last one. */
+  readonly #epochs = new Map<number, { readonly executor: object; waiting: (TakenTurn & Seen)[]; last?: Seen }>();
+  /** The slot of each chosen batch. */
+  readonly #slots: number[] = [];
+  /** The queries of each read, by client and sequence. */
+  readonly #reads = new Map<string, readonly Uint8Array[]>();
+  readonly #answers = new WeakMap<Uint8Array, Seen>();
+  /** The states that have given a reply to a call, by the checksums of both. */
+  readonly #states = new Map<string, Set<number>>();
+
+  constructor(judge: Judge, report: Report, reached: Tally) {
+    this.#judge = judge;
+    this.#report = report;
+    this.#reached = reached;
+    this.#batches = new ChosenBatches(reached);
   }
 
-  get hasBegun(): boolean {
-    return this.#effects.size > 0;
-  }
+  readonly statesOf = (call: Uint8Array, reply: Uint8Array): readonly number[] => [
+    ...(this.#states.get(keyOf(call, reply)) ?? []),
+  ];
 
-  readonly slotsOf = (command: number, outcome: number): readonly number[] =>
-    this.#slots.get(`${command} ${outcome}`) ?? [];
-
-  executed(observation: Observation): void {
-    const { execution, index } = observation;
-    const bytes = effectOf(observation);
-    const checksum = crc32c(bytes);
-    const place = `${execution.slot} ${index}`;
-    const first = this.#effects.get(place);
-    if (first === undefined) {
-      this.#effects.set(place, { bytes, checksum });
-      return this.#first(observation, bytes);
+  /** An executor has taken a turn, while its replica had applied a slot. */
+  took(executor: object, slot: number, taken: TakenTurn): void {
+    const { turn, result } = taken;
+    const epoch = this.#epochs.get(turn.epoch) ?? { executor, waiting: [] };
+    if (turn.epoch > 0) this.#epochs.set(turn.epoch, epoch);
+    if (epoch.executor !== executor) this.#report("executors", `two executors are in charge in epoch ${turn.epoch}`);
+    if (result.batch.length > 0) epoch.waiting.push((epoch.last = { ...taken, number: undefined }));
+    for (const { client, query } of turn.reads) {
+      const reader = new ByteReader(query);
+      const name = `${client} ${reader.integer("sequence")}`;
+      this.#reads.set(
+        name,
+        Array.from({ length: readCount(reader).count }, () => reader.bytes("query")),
+      );
     }
-    if (first.checksum === checksum) return;
-    const [ours, theirs] = [readEffect(first.bytes), readEffect(bytes)];
-    const differences = Object.keys(ours).map((part) => showDifference(part, ours[part], theirs[part]));
-    const difference = differences.find((each) => each !== undefined) ?? "two runs lead to different states";
-    this.#options.report("determinism", `${showExecution(execution)} is not deterministic: ${difference}; ${advice}`);
+    for (const { reply } of result.answers) this.#answers.set(reply, epoch.last ?? { number: this.#stateAt(slot) });
+    if (turn.epoch === 0 && result.answers.length > 0) this.#reached.count("machine-reads-stale");
   }
 
-  queried({ outcomes, ...query }: ObservedQuery): void {
-    const asked = new ByteWriter();
-    writePlainData(asked, query);
-    const key = byteString(asked.view());
-    const answers = this.#answers.get(key) ?? new Set();
-    for (const outcome of outcomes) answers.add(byteString(outcome));
-    this.#answers.set(key, answers);
-    if (answers.size === 1) return;
-    const { name, input } = query;
-    const what = `the query ${showCall(name, input)} is not deterministic: it has two answers for the same state`;
-    this.#options.report("determinism", `${what}; use only the state and the input`);
-  }
-
-  failed(message: string): void {
-    this.#options.report("machine", message);
-  }
-
-  #first({ execution, timer, timers, command, outcome }: Observation, effect: Uint8Array): void {
-    const { reached, first, report } = this.#options;
-    reached.count(`machine-${execution.kind}`);
-    this.timers = timers;
-    if (command !== undefined && outcome !== undefined) {
-      const key = `${crc32c(command)} ${crc32c(outcome)}`;
-      this.#slots.set(key, [...(this.#slots.get(key) ?? []), execution.slot]);
+  /** Takes the next chosen command that was due. Returns the requests that take effect with it. */
+  readonly chosen = (slot: number, command: Uint8Array): readonly ExecutedRequest[] => {
+    const bytes = this.#batches.take(command);
+    if (bytes === undefined) return [];
+    const taken = this.#epochs.get(this.#batches.epoch)?.waiting.shift();
+    if (taken === undefined || !sameValue(taken.result.batch, bytes)) {
+      this.#report("executors", `slot ${slot} completes a batch that is not the next one of the executor in charge`);
+      return [];
     }
-    if (timer !== undefined) this.#timerRan(timer, execution);
-    try {
-      first(readEffect(effect)["state"], execution);
-    } catch (failure) {
-      const why = failure instanceof Error ? failure.message : String(failure);
-      report("invariant", `the invariant fails after ${showExecution(execution)}: ${why}`);
+    const [number, items] = [(taken.number = this.#slots.push(slot)), itemsOf([bytes])];
+    const requests = requestsOf(taken, items);
+    const calls = requests.flatMap(({ session, sequence, commands, replies }) =>
+      commands.map((call, index) => {
+        const step = String([stepKind.command, session * 2 ** 20 + sequence, index]);
+        return { bytes: call, reply: replies[index], run: taken.runs.find((run) => String(run.step) === step) };
+      }),
+    );
+    for (const call of calls) this.#gave(number, call);
+    if (items.some(({ kind }) => kind === "rebased")) this.#reached.count("bases-rewritten");
+    this.#judge.chosen({ number, slot, items, runs: taken.runs, calls, aborts: taken.turn.aborts });
+    load(items, this.machines);
+    return requests;
+  };
+
+  /** A dispatcher sends a reply. */
+  responds(node: number, client: number, reply: Uint8Array): void {
+    const [seen, reader] = [this.#answers.get(reply), new ReplyReader()];
+    const read = reader.read(reply);
+    if (seen === undefined || read.kind !== "read") return;
+    const { number } = seen;
+    if (number === undefined)
+      return this.#report("executors", `node ${node} answers a query from writes that are not chosen`);
+    const replies = repliesOf(reader);
+    for (const [index, bytes] of (this.#reads.get(`${client} ${read.sequence}`) ?? []).entries()) {
+      this.#gave(number, { bytes, reply: replies[index] });
+      this.#judge.answered?.(number, { bytes, reply: replies[index] });
     }
   }
 
-  #timerRan({ id, at }: Timer, execution: Execution): void {
-    const { report } = this.#options;
-    if (this.#ranTimers.has(id)) report("once", `${showExecution(execution)} runs twice`);
-    if (execution.now < at) report("timers", `${showExecution(execution)} runs ${at - execution.now} ms early`);
-    if (execution.error)
-      report("timers", `${showExecution(execution)} throws, and is not repeated: ${execution.error}`);
-    this.#ranTimers.add(id);
+  /** The journals of a node that has applied a slot. */
+  holds(node: number, slot: number, items: readonly Uint8Array[]): void {
+    this.#judge.holds?.(this.#stateAt(slot), node, items);
+  }
+
+  finish(): void {
+    const lost = [...this.#epochs.values()].reduce((sum, { waiting }) => sum + waiting.length, 0);
+    if (lost > 0) this.#reached.count("batches-undone", lost);
+  }
+
+  #stateAt(slot: number): number {
+    return this.#slots.findLastIndex((each) => each <= slot) + 1;
+  }
+
+  #gave(state: number, { bytes, reply }: AnsweredCall): void {
+    if (reply === undefined) return this.#reached.count("machine-calls-refused");
+    const key = keyOf(bytes, reply);
+    this.#states.set(key, (this.#states.get(key) ?? new Set<number>()).add(state));
   }
 }
 
-function effectOf({ execution: { answer, error }, state, timers }: Observation): Uint8Array {
-  const effect = new ByteWriter();
-  writePlainData(effect, { answer, error: error && { ...error, message: error.message }, state, timers });
-  return effect.copy();
+/** The requests that a turn has taken, with the replies that its batch has for them. */
+function requestsOf({ turn, result }: TakenTurn, items: readonly Item[]): readonly ExecutedRequest[] {
+  const replies = items.filter(({ kind }) => kind === "reply").map(({ body }) => readReply(body).reply);
+  return turn.requests.slice(0, result.requests).flatMap((bytes, index) => {
+    const [[request], reader] = [readEntries(bytes), new ReplyReader()];
+    reader.read(replies[index] ?? new Uint8Array(0));
+    return request?.kind === "request" ? { ...request, replies: repliesOf(reader) } : [];
+  });
 }
 
-function readEffect(bytes: Uint8Array): Record<string, unknown> {
-  return Object(readPlainData(new ByteReader(bytes)));
+function repliesOf(reader: ReplyReader): readonly (Uint8Array | undefined)[] {
+  const replies: (Uint8Array | undefined)[] = [];
+  reader.visit({
+    reply: (index, reply) => void (replies[index] = reply.raw(reply.remaining, "reply")),
+    refused: (index) => void (replies[index] = undefined),
+  });
+  return replies;
 }
 
-function showExecution({ kind, name, input, version }: Execution): string {
-  return kind === "command" || kind === "timer"
-    ? `the ${kind} ${showCall(name, input)}`
-    : `${name} of version ${version}`;
+function keyOf(call: Uint8Array, reply: Uint8Array): string {
+  return `${crc32c(call)} ${crc32c(reply)}`;
 }

@@ -1,30 +1,41 @@
 /**
- * Multi-Paxos as real nodes host it: with defined machines beside the store, the leader's time in the log, the facts
+ * Multi-Paxos as real nodes host it: with an executor and its dispatcher beside each replica, the leader's time in the log, the facts
  * with which members greet each other, and the comparison of replicas.
  */
 import { addressOf, nodeOf, roleOf, tickMilliseconds, type Address } from "@synod/protocol";
-import type * as multi from "@synod/protocol/multi";
-import { Replication } from "@synod/driver";
-import { Replica, timeEntryFor } from "@synod/machines/internal";
-import type { KeyValueMachine, MachineDefinition, MachineError } from "@synod/machines/internal";
-import type { StateMachine, TimeSource } from "@synod/machines/internal";
+import * as multi from "@synod/protocol/multi";
+import { Session } from "@synod/client";
+import { codeFacts, Dispatcher, Replication, type DispatcherOptions } from "@synod/driver/internal";
+import { firstEntryOf, isRequestForExecutor, Replica, StoreWithMachines, timeEntryFor } from "@synod/machines/internal";
+import type { KeyValueMachine, MachineDefinition, MachineError, MachinesHost } from "@synod/machines/internal";
 import type { Cast, Life, Setting } from "../protocol.ts";
 import { newMultiProtocol, type MultiParts } from "../protocols/multi/multi.ts";
+import type { MultiCheckers } from "../protocols/multi/checkers.ts";
+import type { Executions } from "./executions.ts";
+import { SimulatedExecutor, type SimulatedExecutorOptions } from "./simulated-executor.ts";
 import type { WallClocks } from "./wall-clocks.ts";
 
 export type HostingCast = Cast<multi.Message, multi.Entry, multi.Delivery>;
 type Facts = Readonly<Record<string, unknown>>;
 
-export interface Hosting {
+/** The parts of a run with executors. All are real, unless an exhibit of the museum replaces one. */
+export interface HostingParts {
+  newMachine(store: KeyValueMachine, host: MachinesHost, node: number): StoreWithMachines;
+  /** @param sendTo sends to the proposer of any node */
+  dispatcher(options: DispatcherOptions, sendTo: (node: number, message: multi.Message) => void): Dispatcher;
+}
+
+export interface Hosting extends Partial<HostingParts>, Pick<SimulatedExecutorOptions, "copy" | "abortOf"> {
+  readonly executions: Executions;
   readonly clocks: Pick<WallClocks, "of">;
   /** The definitions with which a node starts now. */
   codeOf(node: number): readonly MachineDefinition[];
-  /** Whether all nodes greet each other after each start. Otherwise a lost node may keep the machines from ever beginning. */
-  readonly alwaysConnects?: true;
   /** The time between two comparisons of the replicas; by default it is drawn. */
   readonly comparisonMs?: number;
-  /** Creates the `StoreWithMachines` of a node that starts. */
-  newMachine(node: number, store: KeyValueMachine, code: readonly MachineDefinition[], time: TimeSource): StateMachine;
+  /** Gets failures of users' code that no caller gets. */
+  readonly notify?: (notice: string) => void;
+  /** Receives the checkers, which must hear of the commands of any further clients. */
+  readonly checkedBy?: MultiParts["checkedBy"];
   /** A replica has raised an alarm. */
   failed(node: number, failure: MachineError): void;
   /** The node that the operator trusts, when a node starts now. */
@@ -33,10 +44,17 @@ export interface Hosting {
 
 /** Replicas compare more often than real ones, so that comparisons meet the faults of a short run. */
 const intervalsMs = [30, 200, 1000];
+/** Mostly much smaller than on real nodes, so that short runs have batches of several parts, and new bases of several pieces. */
+const [partSizes, pieceSizes] = [
+  [200, 1000, 100_000],
+  [100, 100, 1000, 100_000],
+];
+/** After multiples of this slot, the journals of a replica are loaded. */
+const loadedSlots = 32;
 
-export function hostingCast(setting: Setting, hosting: Hosting, parts?: Partial<MultiParts>): HostingCast {
+export function hostingCast(setting: Setting, hosting: Hosting): HostingCast {
   const nodes = new Nodes(setting, hosting);
-  const cast = newMultiProtocol({ ...nodes.parts, ...parts }).cast(setting);
+  const cast = newMultiProtocol(nodes.parts).cast(setting);
   const { watcher } = cast;
   const sent = watcher.sent.bind(watcher);
   watcher.sent = (from, to, message) => {
@@ -46,6 +64,10 @@ export function hostingCast(setting: Setting, hosting: Hosting, parts?: Partial<
   };
   return {
     ...cast,
+    finalCheck(history) {
+      cast.finalCheck(history);
+      nodes.finish();
+    },
     backing(role, life) {
       const backing = cast.backing(role, life);
       if (backing === undefined || roleOf(life.address) !== "proposer") return backing;
@@ -58,13 +80,15 @@ export function hostingCast(setting: Setting, hosting: Hosting, parts?: Partial<
 interface Known {
   members: readonly number[];
   readonly greetings: Map<number, Facts>;
+  readonly machine: StoreWithMachines;
+  replica?: Replica;
 }
 
 class Nodes {
   readonly #setting: Setting;
   readonly #hosting: Hosting;
   readonly #known = new Map<number, Known>();
-  #starts = 0;
+  #checkers: MultiCheckers | undefined;
   #isConnected = false;
 
   constructor(setting: Setting, hosting: Hosting) {
@@ -73,24 +97,45 @@ class Nodes {
   }
 
   readonly parts: Partial<MultiParts> = {
-    machine: (store, node) => {
-      const code = this.#hosting.codeOf(node);
-      this.#known.set(node, {
-        members: [],
-        greetings: new Map([[node, { node, machines: code.map(({ name, version }) => `${name} ${version}`) }]]),
-      });
-      if (this.#hosting.alwaysConnects) this.#isConnected = false;
-      // These runs never replace the store by another machine.
-      return this.#hosting.newMachine(node, store as KeyValueMachine, code, this.#timeSource(node));
+    checkedBy: (checkers) => {
+      this.#checkers = checkers;
+      checkers.followExecutors(this.#hosting.executions.chosen);
+      this.#hosting.checkedBy?.(checkers);
     },
-    replica: (options) => new InformedReplica(options, this.#knownBy(options.node)),
-    replication: (options, { address, clock }) => {
+    proposer: (configuration, node, random, clock) => {
+      const firstValue = (): Uint8Array => {
+        const entry = firstEntryOf(addressOf("proposer", node), this.#hostOf(node));
+        this.#checkers?.asked.asks(entry);
+        return entry;
+      };
+      return new multi.Proposer(configuration, node, random, { clock, firstValue, isForLearner: isRequestForExecutor });
+    },
+    session: (options) =>
+      this.#setting.workload === undefined ? new Session(options) : new Session(options).stayAtLeader(),
+    machine: (store, node) => {
+      const { newMachine = (own, host) => new StoreWithMachines(own, host) } = this.#hosting;
+      // These runs never replace the store by another machine.
+      const machine = newMachine(store as KeyValueMachine, this.#hostOf(node), node);
+      this.#known.set(node, { members: [], greetings: new Map(), machine });
+      return machine;
+    },
+    replica: (options) => {
+      const known = this.#knownBy(options.node);
+      return (known.replica = new InformedReplica(options, known));
+    },
+    replication: (options, life) => {
+      const { address, clock } = life;
       const node = nodeOf(address);
       const known = this.#knownBy(node);
       known.members = options.memberships?.latest.membership.members ?? [];
       let sequence = 0;
       return new Replication({
         ...options,
+        newDispatcher: (parts) => this.#newDispatcher(parts, options, life),
+        applied: (slot, value) => {
+          options.applied?.(slot, value);
+          if (slot % loadedSlots === 0) this.#load(node);
+        },
         members: (members) => (known.members = members),
         machineFailed: (failure) => this.#hosting.failed(node, failure),
         comparing: {
@@ -105,7 +150,12 @@ class Nodes {
     },
   };
 
-  /** All nodes have greeted each other when the first one leads, so that faults rarely keep a machine from beginning. */
+  finish(): void {
+    for (const node of this.#known.keys()) this.#load(node);
+    this.#hosting.executions.finish();
+  }
+
+  /** Real nodes connect to all others, so all have greeted each other when the first heartbeat after a start is sent. */
   connect(): void {
     if (this.#isConnected) return;
     this.#isConnected = true;
@@ -119,7 +169,7 @@ class Nodes {
 
   /** Puts the time into the proposer's queue, before each request for defined machines. */
   timeProposer({ address }: Life, send: (to: Address, message: multi.Message) => void) {
-    const source = this.#timeSource(nodeOf(address));
+    const source = this.#hostOf(nodeOf(address));
     let sequence = 0;
     return (message: multi.Message): void => {
       const command = message.kind === "Request" ? timeEntryFor(message.command, address, source) : undefined;
@@ -127,12 +177,55 @@ class Nodes {
     };
   }
 
+  #newDispatcher(
+    { respond, isInDoubt }: Pick<DispatcherOptions, "respond" | "isInDoubt">,
+    { replica, learner, send }: Parameters<MultiParts["replication"]>[0],
+    { address, number, clock, random, after }: Life,
+  ): Dispatcher {
+    const { executions, codeOf, copy, abortOf, notify, dispatcher = (own) => new Dispatcher(own) } = this.#hosting;
+    const { randomness, now } = this.#setting;
+    const [node, sizes] = [nodeOf(address), randomness.stream("batch-sizes")];
+    const known = this.#knownBy(node);
+    const executor: SimulatedExecutor = new SimulatedExecutor({
+      ...{ now, after, copy, abortOf },
+      code: codeOf(node),
+      randomness: randomness.stream("executor", node, number),
+      wallClock: this.#hostOf(node).wallClock,
+      pieceBytes: sizes.pick(pieceSizes),
+      took: (turn) => executions.took(executor, replica.appliedSlot, turn),
+    });
+    known.greetings.set(node, { node, ...codeFacts(executor.code) });
+    this.#isConnected = false;
+    const sendTo = (to: number, message: multi.Message): void => send(addressOf("proposer", to), message);
+    const options: DispatcherOptions = {
+      ...{ node, replica, executor, isInDoubt, random, after },
+      machine: known.machine,
+      partBytes: sizes.pick(partSizes),
+      nowMs: () => clock() * tickMilliseconds,
+      leader: () => learner.leader ?? 0,
+      members: () => factsOf(known),
+      respond(client, reply) {
+        executions.responds(node, client, reply);
+        respond(client, reply);
+      },
+      send: (message) => sendTo(node, message),
+      notify: (notice) => notify?.(notice),
+    };
+    return dispatcher(options, sendTo);
+  }
+
+  #load(node: number): void {
+    const { replica, machine } = this.#knownBy(node);
+    if (replica !== undefined && machine.journals !== undefined)
+      this.#hosting.executions.holds(node, replica.appliedSlot, machine.journals.items);
+  }
+
   #greet(from: number, to: number): void {
     const facts = this.#known.get(from)?.greetings.get(from);
     if (facts !== undefined) this.#known.get(to)?.greetings.set(from, facts);
   }
 
-  #timeSource(node: number): TimeSource {
+  #hostOf(node: number): MachinesHost {
     return { wallClock: () => this.#hosting.clocks.of(node) };
   }
 
@@ -153,11 +246,10 @@ class InformedReplica extends Replica {
   }
 
   override due(nowMs: number, _members?: unknown, clock?: () => number): Uint8Array | undefined {
-    const { members, greetings } = this.#known;
-    return super.due(
-      nowMs,
-      members.map((node) => greetings.get(node)),
-      clock,
-    );
+    return super.due(nowMs, factsOf(this.#known), clock);
   }
+}
+
+function factsOf({ members, greetings }: Known): readonly (Facts | undefined)[] {
+  return members.map((node) => greetings.get(node));
 }

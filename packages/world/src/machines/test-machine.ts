@@ -4,7 +4,7 @@ import type { Run } from "../run/run.ts";
 import { WorkloadError } from "../workloads/workload.ts";
 import type { NextCall } from "./calls.ts";
 import { runMachine } from "./machine-run.ts";
-import type { Execution } from "./observed-machine.ts";
+import type { Execution } from "./invariant.ts";
 
 export interface MachineTest<Machine extends MachineDefinition> {
   /** Returns the next call of a simulated client. `step` counts the calls of a run from 1. */
@@ -14,6 +14,8 @@ export interface MachineTest<Machine extends MachineDefinition> {
    * throws or returns false.
    */
   readonly invariant?: (state: ReturnType<Machine["initial"]>, execution: Execution) => unknown;
+  /** The other machines that its commands call. */
+  readonly machines?: readonly MachineDefinition[];
   /** Called before each run, to reset the variables of `calls` and `invariant`. */
   readonly beforeRun?: (seed: number) => void;
   /** The number of runs, 8 by default; or a list of their seeds. */
@@ -22,7 +24,7 @@ export interface MachineTest<Machine extends MachineDefinition> {
   readonly faults?: readonly string[];
 }
 
-const optionNames = ["calls", "invariant", "beforeRun", "seeds", "faults"];
+const optionNames = ["calls", "invariant", "machines", "beforeRun", "seeds", "faults"];
 const defaultSeeds = 8;
 
 /** A run of `testMachine` has broken a rule. */
@@ -37,7 +39,7 @@ export class MachineTestError extends Error {
 }
 
 /**
- * Runs a machine in simulated clusters of three nodes under faults. It checks that the machine is deterministic, that each
+ * Runs a machine in simulated clusters of three nodes under faults. It checks an invariant, that each
  * command and timer takes effect once, and that the answers are linearizable. If the machine has earlier versions, most
  * runs begin with one of them and upgrade node by node.
  *
@@ -54,7 +56,7 @@ export async function testMachine<Machine extends MachineDefinition>(
   test: MachineTest<NoInfer<Machine>>,
 ): Promise<readonly Run[]> {
   requireValid(machine, test);
-  const { calls, invariant, beforeRun, seeds = defaultSeeds, faults } = test;
+  const { calls, invariant, machines = [], beforeRun, seeds = defaultSeeds, faults } = test;
   const executed = (state: unknown, execution: Execution): void => {
     if (execution.version !== machine.version) return;
     const holds: unknown = invariant?.(state as ReturnType<Machine["initial"]>, execution);
@@ -70,7 +72,10 @@ export async function testMachine<Machine extends MachineDefinition>(
     const isFirst = seed <= versions.length;
     const kinds = faults ?? (isFirst ? ["none"] : undefined);
     const run = namingSeed(seed, () =>
-      runMachine({ machine, first, keepsTimer: isFirst, calls, executed }, { seed, ...(kinds && { faults: kinds }) }),
+      runMachine(
+        { machine, first, others: machines, keepsTimer: isFirst, calls, executed },
+        { seed, ...(kinds && { faults: kinds }) },
+      ),
     );
     if (run.violation !== undefined) throw new MachineTestError(machine.name, seed, run.violation.message);
     runs.push(run);
@@ -109,11 +114,15 @@ function versionsOf(machine: MachineDefinition | undefined): readonly MachineDef
   return machine === undefined ? [] : [machine, ...versionsOf(machine.previous)];
 }
 
+function isDefinition(machine: unknown): boolean {
+  return typeof Object(machine).initial === "function";
+}
+
 function requireValid(machine: unknown, test: unknown): void {
-  if (typeof Object(machine).initial !== "function") {
+  if (!isDefinition(machine)) {
     throw new TypeError("testMachine: expected the result of defineMachine, and then the options");
   }
-  const { calls, invariant, beforeRun, seeds = defaultSeeds } = Object(test);
+  const { calls, invariant, machines = [], beforeRun, seeds = defaultSeeds } = Object(test);
   const unknown = Object.keys(Object(test)).find((name) => !optionNames.includes(name));
   if (unknown !== undefined)
     throw new TypeError(`testMachine: there is no option ${unknown}, only ${optionNames.join(", ")}`);
@@ -124,6 +133,8 @@ function requireValid(machine: unknown, test: unknown): void {
   })) {
     if (typeof value !== "function") throw new TypeError(`testMachine: ${name}: expected a function`);
   }
+  if (!Array.isArray(machines) || !machines.every(isDefinition))
+    throw new TypeError("testMachine: machines: expected a list of results of defineMachine");
   // The checks of an asynchronous invariant would fail after the run, where nobody sees them.
   if (invariant?.constructor.name === "AsyncFunction")
     throw new TypeError("testMachine: invariant must be synchronous");

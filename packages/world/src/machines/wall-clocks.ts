@@ -26,7 +26,7 @@ export class WallClocks {
   of(node: number): number {
     const drawn = this.#randomness.stream(node, Math.floor(this.#passedMs / steadyMs));
     const errorMs = drawn.pick(errorsMs);
-    return this.#trueMs + drawn.integer(-errorMs, errorMs);
+    return this.trueMs + drawn.integer(-errorMs, errorMs);
   }
 
   /**
@@ -34,7 +34,7 @@ export class WallClocks {
    * Returns false if that time is too far away.
    */
   leapTo(timeMs: number): boolean {
-    const leapMs = Math.ceil(timeMs + maxErrorMs - this.#trueMs);
+    const leapMs = Math.ceil(timeMs + maxErrorMs - this.trueMs);
     if (leapMs > maxLeapMs) return false;
     this.#leaptMs += Math.max(0, leapMs);
     return true;
@@ -44,7 +44,7 @@ export class WallClocks {
     return Math.floor(this.#now() / microsecondsPerMillisecond);
   }
 
-  get #trueMs(): number {
+  get trueMs(): number {
     return startMs + this.#passedMs + this.#leaptMs;
   }
 }

@@ -13,7 +13,7 @@ import type { StorageError } from "@synod/storage";
 import type { Endpoint, TakeFrame, Transport } from "@synod/transports";
 import { FrameWriter, type Codec, type Slab } from "@synod/wire";
 import type { KeyRing } from "@synod/stage";
-import type { Clock } from "../base/clock.ts";
+import { microsecondsPerMillisecond, type Clock } from "../base/clock.ts";
 import { Alarm } from "./alarm.ts";
 import type { NodeDisk } from "./disk.ts";
 import type { Lies } from "./lies.ts";
@@ -291,6 +291,10 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
       survivors: () => this.plan.disk.survivors(),
       isHarmed: () => this.plan.disk.isHarmed,
       later: (job) => clock.after(this.pace.turnMicroseconds, () => this.#awake(number, job)),
+      after: (delayMs, job) =>
+        clock.after(Math.max(1, Math.ceil(delayMs * microsecondsPerMillisecond)), () =>
+          this.#awake(number, () => this.#work(job)),
+        ),
       lies,
       lied,
       // This is called during a turn, which must end first.

@@ -10,6 +10,7 @@ import { DeliveryChecker } from "../../check/delivery.ts";
 import { isMembershipValue } from "../../check/members.ts";
 import { OnceChecker } from "../../check/once.ts";
 import { ReplicasChecker } from "../../check/replicas.ts";
+import type { ExecutedBy } from "../../check/sessions.ts";
 import { SnapshotsChecker } from "../../check/snapshots.ts";
 import { RecordedStore } from "../../check/recorded-store.ts";
 import { WatchedMachine } from "../../check/watched-machine.ts";
@@ -109,6 +110,11 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
       this.#written?.runs(this.#shownThrough, requests);
       this.#store?.runs(this.#shownThrough, requests);
     }
+  }
+
+  /** Also follows the requests that executors run. */
+  followExecutors(executedBy: ExecutedBy): void {
+    this.#once.followExecutors(executedBy);
   }
 
   /** A replica answers a client. */

@@ -1,0 +1,30 @@
+/** Lets the seed determine the clock and the random numbers that users' code reads without its context. */
+
+export interface Globals {
+  /** In place of `Date.now`. */
+  readonly now: () => number;
+  /** In place of `Math.random`. */
+  readonly random: () => number;
+}
+
+const RealDate = Date;
+const SimulatedDate = new Proxy(RealDate, {
+  apply: () => String(new RealDate(RealDate.now())),
+  construct: (_, given, Class) => Reflect.construct(RealDate, given.length === 0 ? [RealDate.now()] : given, Class),
+});
+
+export function withGlobals<Result>(globals: Globals, work: () => Result): Result {
+  const [before, Class] = [{ now: Date.now, random: Math.random }, Date];
+  set(globals, SimulatedDate);
+  try {
+    return work();
+  } finally {
+    set(before, Class);
+  }
+}
+
+function set({ now, random }: Globals, Class: DateConstructor): void {
+  Math.random = random;
+  RealDate.now = now;
+  globalThis.Date = RealDate.prototype.constructor = Class;
+}

@@ -1,0 +1,118 @@
+/** The judge of a user's machine. It never runs a command again, because that may use anything outside the state. */
+import { messageOf, readCallName, readClock, readOutcome, readPlainData } from "@synod/machines/internal";
+import { RefusalError, stepKind, writePlainData, type MachineDefinition, type Roots } from "@synod/machines/internal";
+import { ByteReader, ByteWriter } from "@synod/wire";
+import type { Tally } from "../base/tally.ts";
+import type { Report } from "../base/violation.ts";
+import type { ChosenBatch, Judge } from "./executions.ts";
+import { load } from "./loaded.ts";
+import { showCall } from "./show.ts";
+import type { CodeRun } from "./simulated-executor.ts";
+
+/** One step of a machine that has taken effect. */
+export interface Execution {
+  readonly kind: "initial" | "migrate" | "command" | "timer";
+  /** The name of the command, or `initial` or `migrate`. */
+  readonly name: string;
+  readonly input: unknown;
+  /** What the command has returned or thrown. */
+  readonly answer?: unknown;
+  readonly error?: Error;
+  /** What the command got as `now`. */
+  readonly now: number;
+  /** The version of the machine after this step. */
+  readonly version: number;
+  readonly slot: number;
+}
+
+export interface InvariantOptions {
+  readonly machine: MachineDefinition;
+  /** Its data after the batches before the present one. */
+  readonly roots: () => Roots | undefined;
+  readonly report: Report;
+  readonly reached: Tally;
+  /** Gets a copy of the state after each execution, and may throw. */
+  readonly check: (state: unknown, execution: Execution) => void;
+}
+
+export class Invariant implements Judge {
+  readonly #options: InvariantOptions;
+  readonly #ranTimers = new Set<number>();
+  #state: unknown;
+  #version = 0;
+
+  constructor(options: InvariantOptions) {
+    this.#options = options;
+  }
+
+  chosen(batch: ChosenBatch): void {
+    const { machine, roots, report } = this.#options;
+    this.#state = roots()?.[0];
+    for (const run of batch.runs) {
+      const { step: [kind, , id = 0] = [], code, end } = run;
+      if (end !== undefined && "error" in end && end.error instanceof RefusalError)
+        return report("machine", `${end.error.message}; here, add it to the option machines of testMachine`);
+      if (kind === stepKind.command) this.#command(run, batch);
+      else if (code?.name !== machine.name) continue;
+      else if (kind === stepKind.begin) this.#begin(code, batch);
+      else this.#timer(id, run, batch);
+    }
+  }
+
+  #begin({ name: machine, version }: MachineDefinition, { items, slot }: ChosenBatch): void {
+    const [state] = load(items.filter(({ kind }) => kind === "base")).get(machine) ?? [];
+    const time = items.findLast(({ kind }) => kind === "time");
+    if (state === undefined || time === undefined) return;
+    const name = this.#state === undefined ? "initial" : "migrate";
+    [this.#state, this.#version] = [state, version];
+    this.#check({ kind: name, name, input: undefined, now: readClock(time.body), version, slot });
+  }
+
+  #command(run: CodeRun, { calls, items, slot }: ChosenBatch): void {
+    const { bytes, reply } = calls.find((each) => each.run === run) ?? {};
+    const time = items.findLast(({ kind }) => kind === "time");
+    if (bytes === undefined || reply === undefined || time === undefined) return;
+    const call = new ByteReader(bytes, 1);
+    const [{ name }, input] = [readCallName(call), readPlainData(call)];
+    const outcome = readOutcome(new ByteReader(reply), this.#options.machine.errors);
+    if ("answer" in outcome && run.end !== undefined && "state" in run.end) this.#state = run.end.state;
+    const now = run.call?.now ?? readClock(time.body);
+    this.#check({ kind: "command", name, input, ...outcome, now, version: this.#version, slot });
+  }
+
+  /** The executor itself reports a timer that fails. */
+  #timer(id: number, { call, end }: CodeRun, { slot }: ChosenBatch): void {
+    const { roots, report } = this.#options;
+    if (call === undefined || end === undefined || "error" in end) return;
+    const execution = { kind: "timer", ...call, answer: end.answer, version: this.#version, slot } as const;
+    const earlyMs = (roots()?.[1].byId.get(id)?.at ?? 0) - call.now;
+    if (this.#ranTimers.has(id)) report("once", `${show(execution)} runs twice`);
+    if (earlyMs > 0) report("timers", `${show(execution)} runs ${earlyMs} ms early`);
+    this.#ranTimers.add(id);
+    this.#state = end.state;
+    this.#check(execution);
+  }
+
+  #check(execution: Execution): void {
+    const { reached, report, check } = this.#options;
+    reached.count(`machine-${execution.kind}`);
+    try {
+      check(copyOf(this.#state), execution);
+    } catch (failure) {
+      report("invariant", `the invariant fails after ${show(execution)}: ${messageOf(failure)}`);
+    }
+  }
+}
+
+/** @throws TypeError if it is not plain data */
+export function copyOf(value: unknown): unknown {
+  const bytes = new ByteWriter();
+  writePlainData(bytes, value);
+  return readPlainData(new ByteReader(bytes.view()));
+}
+
+function show({ kind, name, input, version }: Execution): string {
+  return kind === "command" || kind === "timer"
+    ? `the ${kind} ${showCall(name, input)}`
+    : `${name} of version ${version}`;
+}

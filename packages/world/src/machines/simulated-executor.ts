@@ -1,0 +1,143 @@
+/** The real executor of a node, in the simulator's thread. Its turns take time, it may end during one, and it tells what it has run. */
+import type { ExecutorLink } from "@synod/driver/internal";
+import { builtInMachines, Executor, stepKind, utf8 } from "@synod/machines/internal";
+import type { Abort, CommandContext, MachineDefinition, Need, Step, Turn, TurnResult } from "@synod/machines/internal";
+import { crc32c } from "@synod/wire";
+import { microsecondsPerMillisecond } from "../base/clock.ts";
+import type { Randomness } from "../base/randomness.ts";
+import { withGlobals } from "./globals.ts";
+
+/** One run of users' code that may change machines. */
+export interface CodeRun {
+  /** Undefined for the command that makes a dead letter of a timer. */
+  readonly step: Step | undefined;
+  code: MachineDefinition | undefined;
+  /** What the outermost command got; undefined if none was called. */
+  call?: { readonly name: string; readonly input: unknown; readonly now: number };
+  /** The random numbers and the values of `Date.now()` that it got, in their order. */
+  readonly draws: number[];
+  /** What the outermost command has returned or thrown, and a copy of the state that it has left. */
+  end?: { readonly answer: unknown; readonly state: unknown } | { readonly error: unknown };
+}
+
+export interface TakenTurn {
+  readonly turn: Turn;
+  readonly result: TurnResult;
+  /** In the order in which they ended. */
+  readonly runs: readonly CodeRun[];
+}
+
+export interface SimulatedExecutorOptions {
+  readonly code: readonly MachineDefinition[];
+  readonly randomness: Randomness;
+  /** The simulated time in microseconds. */
+  readonly now: () => number;
+  readonly wallClock: () => number;
+  readonly after: (delayMs: number, job: () => void) => void;
+  readonly pieceBytes: number;
+  /** Copies states and answers for `CodeRun.end`. Without it, they are left out. */
+  readonly copy?: ((value: unknown) => unknown) | undefined;
+  /** Draws whether the executor ends in this turn, and why. */
+  readonly abortOf?: ((runs: readonly CodeRun[]) => Abort | undefined) | undefined;
+  readonly took: (turn: TakenTurn) => void;
+}
+
+/** The time of a run of users' code. With the longest, a turn has no time for all calls. */
+const stepsMs = [0, 0, 0.1, 4];
+/** The most time for the messages of a turn. */
+const delaysMs = [0.1, 0.1, 0.1, 2, 2, 20];
+
+export class SimulatedExecutor implements ExecutorLink {
+  code: readonly Need[];
+  readonly #options: SimulatedExecutorOptions;
+  readonly #code: readonly MachineDefinition[];
+  readonly #stepMs: number;
+  #executor: Executor | undefined;
+  /** The runs of the present turn, and its time so far. */
+  #runs: CodeRun[] = [];
+  #spentMs = 0;
+  /** A machine may begin within a command that calls it. */
+  readonly #open: CodeRun[] = [];
+
+  constructor(options: SimulatedExecutorOptions) {
+    this.#options = options;
+    this.#code = [...new Map([...builtInMachines, ...options.code].map((each) => [each.name, each])).values()];
+    this.code = this.#code.map(({ name, version }) => ({ machine: name, version }));
+    this.#stepMs = options.randomness.pick(stepsMs);
+  }
+
+  run(turn: Turn, done: (outcome: TurnResult | Abort) => void): void {
+    const { randomness, wallClock, after, abortOf, took } = this.#options;
+    const executor = (this.#executor ??= this.#newExecutor());
+    [this.#runs, this.#spentMs] = [[], 0];
+    const globals = { now: () => this.#drawn(Math.floor(wallClock())), random: this.#random };
+    const result = withGlobals(globals, () => executor.turn(turn));
+    // An executor has no effect but its result. So to drop both is the same as to end it at any point of the turn.
+    const abort = abortOf?.(this.#runs);
+    if (abort === undefined) took({ turn, result, runs: this.#runs });
+    else this.#executor = undefined;
+    this.code = result.code;
+    after(this.#spentMs + randomness.next() * randomness.pick(delaysMs), () => done(abort ?? result));
+  }
+
+  #newExecutor(): Executor {
+    const { now, wallClock, pieceBytes } = this.#options;
+    return new Executor(
+      this.#code.map((each) => this.#observed(each)),
+      {
+        wallClock,
+        nowMs: () => now() / microsecondsPerMillisecond + this.#spentMs,
+        random: this.#random,
+        heapBytes: Infinity,
+        pieceBytes,
+        enter: (...step) => this.#enter(step),
+      },
+    );
+  }
+
+  readonly #random = (): number => this.#drawn(this.#options.randomness.next());
+
+  #drawn(value: number): number {
+    this.#open.at(-1)?.draws.push(value);
+    return value;
+  }
+
+  #enter(step: Step): void {
+    const [kind, first] = step;
+    if (kind === stepKind.none || this.#open.length > 1) {
+      const run = this.#open.pop();
+      if (run !== undefined && run.step?.[0] !== stepKind.query) this.#runs.push(run);
+      return;
+    }
+    this.#spentMs += this.#stepMs;
+    const code = kind === stepKind.begin ? this.#code.find(({ name }) => crc32c(utf8(name)) === first) : undefined;
+    this.#open.push({ step, code, draws: [] });
+  }
+
+  #observed(code: MachineDefinition): MachineDefinition {
+    const commands = Object.entries(code.commands).map(([name, command]) => [
+      name,
+      (state: object, input: unknown, context: CommandContext): unknown => {
+        const call = (): unknown => Reflect.apply(command, code.commands, [state, input, context]);
+        const run = this.#open.at(-1) ?? { step: undefined, code, draws: [] };
+        if (run.call !== undefined) return call();
+        if (run.step === undefined) this.#runs.push(run);
+        [run.code, run.call] = [code, { name, input, now: context.now }];
+        return this.#ended(run, state, call);
+      },
+    ]);
+    return { ...code, commands: Object.fromEntries(commands) };
+  }
+
+  #ended(run: CodeRun, state: object, call: () => unknown): unknown {
+    const { copy } = this.#options;
+    try {
+      const answer = call();
+      run.end = { answer: copy?.(answer), state: copy?.(state) };
+      return answer;
+    } catch (error) {
+      run.end = { error };
+      throw error;
+    }
+  }
+}
