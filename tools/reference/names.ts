@@ -16,7 +16,7 @@ export const sections: readonly Section[] = [
     "synod/node",
     "joinCluster JoinOptions keysFromSecret Node NodeOptions loadNodeConfigPromise loadClientConfigPromise",
   ),
-  section("Machines", "synod", "defineMachine MachineOptions CommandContext"),
+  section("Machines", "synod", "defineMachine MachineOptions CommandContext QueryContext"),
   section(
     "The store",
     "synod",
@@ -36,7 +36,7 @@ export const sections: readonly Section[] = [
     "Errors",
     "synod",
     `NoQuorum Timeout Overloaded Cancelled SessionExpired CommandRefused MachineHalted NotPermitted Closed InvalidInput
-    InvalidValue QueueFull JobLost LimitError StoreError ChangesMissed LockLost ChangeRefused Unreachable ConfigurationError`,
+    CallAborted QuotaExceeded InvalidValue QueueFull JobLost LimitError StoreError ChangesMissed LockLost ChangeRefused Unreachable ConfigurationError`,
   ),
 ];
 

@@ -28,6 +28,7 @@ export type { Job, JobCounts, JobOptions, DeadLetter, Schedule, ScheduledRun, Sc
 
 // Machines
 export { defineMachine, type CommandContext, type MachineDefinition, type MachineOptions } from "@synod/machines";
+export type { QueryContext } from "@synod/machines";
 export { jsonMachine, RefusalError, type JsonMachineOptions, type StateMachine } from "@synod/machines";
 export { jsonCodec } from "@synod/client";
 export type { ClientOf, MachineClient, MachineCodec } from "@synod/client";
@@ -53,6 +54,7 @@ export { LimitError, StoreError, InvalidInput, QueueFull, NoQuorum, Timeout, Ove
 export { Cancelled, SessionExpired, TransactionExpired, CommandRefused, UnreadableReply } from "@synod/client";
 export { MachineHalted, NotPermitted, MessagesMissed, ChangesMissed, BarrierMissed, LockLost } from "@synod/client";
 export { JobLost, InvalidValue, WrongService, Closed, ChangeRefused, Unreachable } from "@synod/client";
+export { CallAborted, QuotaExceeded } from "@synod/client";
 export type { StoreErrorReason, ClientError } from "@synod/client";
 
 /** A node inside your service, and a client of its cluster: see `joinCluster` of `synod/node`, which is loaded on demand. */

@@ -65,7 +65,7 @@ export type { LeaseTerms, RangeQuery } from "./key-value/store.ts";
 export { TransactionClient, type TransactionClientOptions } from "./transactions.ts";
 export type { Change, WatchOptions } from "./key-value/watching.ts";
 export type { ClientOf } from "./machines/types.ts";
-export { InvalidInput } from "@synod/machines";
+export { CallAborted, InvalidInput, QuotaExceeded } from "@synod/machines";
 export type { CloseOptions } from "./jobs/handlers.ts";
 export type { AddedJob, JobOptions } from "@synod/machines/internal";
 export type { AddOptions, DeadLetter, Job, JobCounts } from "./jobs/queue.ts";

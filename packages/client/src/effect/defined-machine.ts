@@ -1,5 +1,5 @@
 /** The client of a defined machine for Effect programs. */
-import { InvalidInput, type MachineDefinition } from "@synod/machines";
+import { CallAborted, InvalidInput, QueueFull, QuotaExceeded, type MachineDefinition } from "@synod/machines/internal";
 import * as Effect from "effect/Effect";
 import type * as Stream from "effect/Stream";
 import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "@synod/machines/internal";
@@ -7,10 +7,12 @@ import type { QueryOf } from "../machines/types.ts";
 import { isFailure, type Failure, type Reading } from "./call.ts";
 import { streamOf } from "./stream.ts";
 
+const ofAnyMachine = [InvalidInput, CallAborted, QuotaExceeded, QueueFull] as const;
+
 /** Errors that the definition does not list are defects. */
 type ErrorOf<Machine extends MachineDefinition> =
   | Failure
-  | InvalidInput
+  | InstanceType<(typeof ofAnyMachine)[number]>
   | InstanceType<Machine["errors"][keyof Machine["errors"]]>;
 
 interface QueryEffect<Input extends readonly unknown[], Answer, Failed> {
@@ -36,7 +38,7 @@ export function effectsOf<Machine extends MachineDefinition>(
   cluster: { clientOf(machine: MachineDefinition): object },
   machine: Machine,
 ): EffectsOf<Machine> {
-  const classes = [InvalidInput, ...Object.values(machine.errors)];
+  const classes = [...ofAnyMachine, ...Object.values(machine.errors)];
   const isExpected = (failure: unknown): failure is Error =>
     isFailure(failure) || classes.some((each) => failure instanceof each);
   const calls: Readonly<Record<string, QueryOf<[unknown], unknown>>> = Object(cluster.clientOf(machine));

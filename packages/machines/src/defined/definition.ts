@@ -3,6 +3,7 @@ import type { AddedJob, NewJobOptions } from "../jobs/new-job.ts";
 import type { StandardSchema } from "../standard-schema.ts";
 import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./inferred.ts";
 import { registerDefinition } from "./registry.ts";
+import type { FittingTimers, SchemaInput, TimersOf } from "./timer-types.ts";
 
 /** The third argument of a query. */
 export interface QueryContext {
@@ -10,12 +11,17 @@ export interface QueryContext {
   readonly now: number;
 }
 
-/** The third argument of a command. All that it does with it takes effect together with its changes, or not at all. */
-export interface CommandContext<CommandName extends string = string> extends QueryContext {
+/**
+ * The third argument of a command. All that it does with it takes effect together with its changes, or not at all.
+ *
+ * @typeParam Timers the inputs of the commands that `after` can run, such as `{ close: string }`, or only their names. Without an
+ * annotation, these are the inputs of the schemas, because TypeScript cannot infer one command's parameter from another's.
+ */
+export interface CommandContext<Timers extends string | object = string> extends QueryContext {
   /** Like `Math.random`. It is not suitable for secrets. */
   readonly random: () => number;
   /** `after(1000).close(input)` runs the command `close` once, at least a second later. It returns the timer's id. */
-  readonly after: (delayMs: number) => { readonly [Name in CommandName]: (input?: unknown) => number };
+  readonly after: (delayMs: number) => TimersOf<Timers>;
   /** Cancels a timer, unless it has run. An id as a string, such as the key of an object, cancels nothing. */
   readonly cancel: (timer: number) => void;
   /** `queue("mails").add(data)` adds a job. */
@@ -111,7 +117,12 @@ type Nothing = Record<never, never>;
 export function defineMachine<
   State extends object,
   CommandName extends string,
-  Commands extends Functions<State, Inputs, [context: CommandContext<CommandName>]>,
+  // An alias for the context would appear in the declaration files of users, which cannot import it.
+  Commands extends Functions<
+    State,
+    Inputs,
+    [context: CommandContext<{ [Name in CommandName]: SchemaInput<Inputs, Name> }>]
+  >,
   Queries extends Readonly<Record<string, unknown>> = Nothing,
   Inputs extends Schemas = Nothing,
   Errors extends ErrorClasses = Nothing,
@@ -121,7 +132,7 @@ export function defineMachine<
   options: MachineOptions<State, Commands, Queries, Inputs, Errors, OldState> & {
     readonly commands: Readonly<Record<CommandName, unknown>>;
     readonly queries?: Functions<State, NoInfer<Inputs>, [context: QueryContext]>;
-  } & NoInfer<NeededMigration<OldState, State>>,
+  } & NoInfer<NeededMigration<OldState, State> & FittingTimers<Commands, Inputs>>,
 ): MachineDefinition<State, Commands, Queries, Inputs, Errors> {
   if (options === undefined) throw new TypeError("defineMachine: expected import.meta, and then the options");
   const { name, version, initial, commands, queries = {}, inputs = {}, errors = {}, previous, migrate } = options;

@@ -12,7 +12,7 @@ export type InputOf<Run, Schema> = [Schema] extends [StandardSchema<infer Input,
         : AsParameter<Rest[0]>
     : never;
 
-type AsParameter<Input> = undefined extends Input ? [input?: Input] : [input: Input];
+export type AsParameter<Input> = undefined extends Input ? [input?: Input] : [input: Input];
 
 export type AnswerOf<Run> = Run extends (...parameters: never) => infer Answer ? Answer : never;
 
