@@ -2,12 +2,12 @@
 import { cpSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { seats } from "../../../packages/cluster/test/released-machines.ts";
 import { patiently, Peers } from "./peers.ts";
 import { run } from "./program.ts";
 
 const tests = join(import.meta.dirname, "../../../packages/cluster/test");
 const code = ["--machines", join(tests, "released-machines.ts")];
+const { seats } = await import(join(tests, "released-machines.ts"));
 const named = ["--size", "1", "--name", "a"];
 
 async function releasedPeer() {

@@ -1,6 +1,12 @@
 /** The first state of a cluster that is restored from a backup, with its defined machines. */
-import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "@synod/replica/internal";
+import { PartsReader, readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "@synod/replica/internal";
 import { restoredParts, KeyValueMachine, storeMachine } from "@synod/store/internal";
+import { ByteWriter, crc32c } from "@synod/wire";
+import { builtInMachines } from "./built-in.ts";
+import { writeValue } from "./data/value-bytes.ts";
+import { Machine } from "./executor/machine.ts";
+import { readItems } from "./journal/items.ts";
+import type { Journals } from "./journal/journals.ts";
 import { EarlierMachines } from "./migrations/earlier-machines.ts";
 import { readState } from "./state-snapshot.ts";
 import { StoreWithMachines } from "./store-with-machines.ts";
@@ -33,9 +39,29 @@ export function withoutMachines(parts: Iterable<Uint8Array>, machineName: string
   if (machineName !== storeMachine) return parts;
   const { name, slot, sessions, reader } = readSnapshotStart(parts, machineName);
   const { state, store } = readState(restOf(reader));
-  for (const machine of state instanceof EarlierMachines ? state.names : state.journals.names) {
+  const { journals } = state instanceof EarlierMachines ? state.convert() : state;
+  for (const machine of journals.names) {
+    if (holdsNothing(journals, machine)) continue;
     const found = `the state of ${machine}, which only the protocols multi and cheap can run`;
     throw new SnapshotMismatch("machine", found, "only the store");
   }
   return replicaParts({ name }, slot, sessions.capture(), store[Symbol.iterator]());
+}
+
+/** Whether a machine is built in, and has its first state again. */
+function holdsNothing(journals: Journals, name: string): boolean {
+  const code = builtInMachines.find((each) => each.name === name);
+  if (code === undefined) return false;
+  let data: Machine | undefined;
+  for (const { kind, machine, body } of readItems(new PartsReader(journals.items))) {
+    if (machine === name && kind === "base") data = new Machine(name, body);
+    if (machine === name && kind === "writes") data?.follow(body);
+  }
+  return checksumOf(data?.roots[0]) === checksumOf(code.initial());
+}
+
+function checksumOf(value: unknown): number {
+  const bytes = new ByteWriter();
+  writeValue(bytes, value);
+  return crc32c(bytes.view());
 }

@@ -9,7 +9,8 @@ class TooLow extends Error {
 
 const isNumber = (value: unknown) => (typeof value === "number" ? { value } : { issues: [{ message: "no number" }] });
 
-type Lots = { byId: Map<number, { bids: number[]; at: Date; tags: Set<string> }>; last?: object; bytes: Uint8Array };
+type Lot = { bids: number[]; at: Date; tags: Set<string> };
+type Lots = { byId: Map<number, Lot>; last?: object; bytes: Uint8Array };
 
 const first = {
   name: "lots",
@@ -24,7 +25,7 @@ const first = {
       return after(400 * random()).close(id % 7 === 0 ? "invalid" : id);
     },
     bid(state: Lots, id: number, { random }: CommandContext) {
-      const lot = state.byId.get(id)!;
+      const lot = state.byId.get(id) as Lot;
       lot.bids.unshift(Math.floor(100 * random()));
       lot.tags.add(`${lot.bids.sort()[0]}`);
       state.bytes[id % 4] = id;
@@ -66,7 +67,7 @@ export function* earlierLog(hasBackup: boolean): Generator<Write> {
     yield time(1000 + 20 * step, step * 2 ** 40 + step);
     if (step % 80 === 0) yield activate("lots", step / 80, step / 80 + 1);
     yield call("lots", "open", id);
-    yield call("lots", ["bid", "bid", "cancel", "keepFunction", "unknown"][step % 5]!, id);
+    yield call("lots", ["bid", "bid", "cancel", "keepFunction", "unknown"][step % 5] ?? "", id);
     yield call("synod/queues", "add", { ...job, queue: `${step % 2}`, id: `${id}`, delayMs: (step % 3) * 30 });
     const report = { lease: 0, timeoutMs: 70, completed: [], failed: [], released: [], wanted: step % 3 };
     yield call("synod/queues", "work", { ...report, queue: `${step % 2}` });

@@ -44,11 +44,6 @@ export class EarlierMachines {
     return this.#states.size > 0;
   }
 
-  /** The machines that the conversion keeps as machines. */
-  get names(): readonly string[] {
-    return this.#kept.map(([name]) => name);
-  }
-
   /** Only for reading. */
   get records(): Records {
     return new Records((name) => this.#states.get(name)?.state);
@@ -136,6 +131,7 @@ export class EarlierMachines {
     return machines;
   }
 
+  /** The machines that the conversion keeps as machines. */
   get #kept(): readonly (readonly [string, MachineState])[] {
     return [...this.#states].filter(([name, { state }]) => {
       if (name === queues.name) return (state as ReturnType<typeof queues.initial>).jobs > 0;
