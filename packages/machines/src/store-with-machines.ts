@@ -110,7 +110,10 @@ export class StoreWithMachines implements StateMachine {
       case earlierKind.activate:
         return this.#earlier().activate(command, this.store.storeVersion);
       default:
-        if (Journals.takes(kind)) return this.#converted().journals.apply(command);
+        if (Journals.takes(kind)) {
+          this.#converted().journals.apply(command);
+          return this.#countMachines();
+        }
         return this.store.apply(command, reply, slot, this.#state.nowMs);
     }
   }
@@ -161,6 +164,7 @@ export class StoreWithMachines implements StateMachine {
     const { state, store } = readState(parts);
     this.store.restore(store);
     this.#state = state;
+    this.#countMachines();
   }
 
   *#due(host: DueHost | undefined): Generator<DueCommand, undefined> {
@@ -191,7 +195,15 @@ export class StoreWithMachines implements StateMachine {
   #converted(): CurrentState {
     if (!(this.#state instanceof EarlierMachines)) return this.#state;
     if (this.#state.hasMachines) this.migrations += 1;
-    return (this.#state = this.#state.convert());
+    const state = (this.#state = this.#state.convert());
+    this.#countMachines();
+    this.store.revisions?.quota.inheritMachines(this.store.revisions.sizeBytes);
+    return state;
+  }
+
+  #countMachines(): void {
+    const { revisions } = this.store;
+    if (revisions !== undefined) revisions.quota.machineBytes = Math.ceil(this.journals?.sizeBytes ?? 0);
   }
 
   #earlier(): EarlierMachines {

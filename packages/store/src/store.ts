@@ -330,7 +330,8 @@ export class Store implements KeyWrites {
 
   #status(): StoreStatus {
     const { version, imported } = this.contents;
-    const { current: revision, compacted, sizeBytes, log, quota, isFull } = this.#revisions;
+    const { current: revision, compacted, log, quota, isFull } = this.#revisions;
+    const sizeBytes = this.#revisions.sizeBytes + quota.machineBytes;
     const [isCurrent, quotaBytes] = [version === storeVersion, version >= 2 ? quota.sizeBytes : 0];
     return { isCurrent, revision, compacted, sizeBytes, historyBytes: log.sizeBytes, quotaBytes, isFull, imported };
   }

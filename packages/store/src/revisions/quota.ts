@@ -1,5 +1,5 @@
 /**
- * The limit for the size of the store. Each node has all data in memory, so all would run out of it together. The quota
+ * The limit for the size of the store and the machines beside it. Each node has all data in memory, so all would run out of it together. The quota
  * is part of the replicated state, so that all replicas refuse the same writes.
  */
 import type { DueCommand, DueHost, NodeFacts } from "@synod/replica/internal";
@@ -34,6 +34,8 @@ export class Quota {
   sizeBytes = defaultQuotaBytes;
   /** How much the last refused write would have added; 0 once there is room for it. */
   refusedBytes = 0;
+  /** What machines, timers and jobs take of it. Snapshots of the store lack this, because it follows from the machines. */
+  machineBytes = 0;
 
   get wish(): QuotaWish {
     return this.#wish;
@@ -48,6 +50,11 @@ export class Quota {
     this.#wish = wish;
     this.#inheritedBytes = inheritedBytes;
     this.sizeBytes = wish.isQuotaSet ? wish.quotaBytes : Math.max(wish.quotaBytes, inheritedBytes);
+  }
+
+  /** The machines of earlier releases had no quota, so they get room for twice their size. */
+  inheritMachines(storeBytes: number): void {
+    if (this.machineBytes > 0) this.set(this.#wish, Math.max(this.#inheritedBytes, storeBytes + 2 * this.machineBytes));
   }
 
   /** The command that makes the quota the lowest wish of the members, if it is not. */

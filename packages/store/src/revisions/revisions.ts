@@ -117,7 +117,7 @@ export class Revisions {
 
   /** Whether the quota has room for this much more. The history makes room, so it does not count. */
   hasRoom(addedBytes: number): boolean {
-    return this.sizeBytes + addedBytes <= this.quota.sizeBytes;
+    return this.sizeBytes + this.quota.machineBytes + addedBytes <= this.quota.sizeBytes;
   }
 
   /** Refuses a write that adds this much if the quota has no room for it. */
@@ -285,7 +285,7 @@ export class Revisions {
     const { log, quota } = this;
     const { changes, sizeBytes } = this.#retention;
     const roomBytes = quota.sizeBytes - this.sizeBytes;
-    if (quota.refusedBytes <= roomBytes) quota.refusedBytes = 0;
+    if (quota.refusedBytes <= roomBytes - quota.machineBytes) quota.refusedBytes = 0;
     const forgotten = log.fit(changes, roomBytes < sizeBytes ? roomBytes : sizeBytes, this.#current);
     if (forgotten > 0) this.#compacted = forgotten + 1;
   }
