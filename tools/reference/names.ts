@@ -31,7 +31,7 @@ export const sections: readonly Section[] = [
   section("Unit tests", "synod/client/testing", "testCluster TestCluster TestClusterOptions"),
   section("Testing a machine", "synod/simulator", "testMachine MachineTest"),
   section("Effect", "synod", "ClusterService KeyValue keyValueLayer"),
-  section("Machines and jobs with Effect", "synod/cluster/effect", "effectsOf queueOf scheduleOf"),
+  section("Machines and jobs with Effect", "synod/cluster/effect", "effectsOf removeMachine queueOf scheduleOf"),
   section(
     "Errors",
     "synod",

@@ -3,8 +3,9 @@ import { CallAborted, InvalidInput, QueueFull, QuotaExceeded, type MachineDefini
 import * as Effect from "effect/Effect";
 import type * as Stream from "effect/Stream";
 import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "@synod/machines/internal";
+import type { CallOptions } from "../base/admission.ts";
 import type { QueryOf } from "../machines/types.ts";
-import { isFailure, type Failure, type Reading } from "./call.ts";
+import { call, isFailure, type Failure, type Reading } from "./call.ts";
 import { streamOf } from "./stream.ts";
 
 const ofAnyMachine = [InvalidInput, CallAborted, QuotaExceeded, QueueFull] as const;
@@ -52,4 +53,12 @@ export function effectsOf<Machine extends MachineDefinition>(
     return [name, Object.hasOwn(machine.queries, name) ? Object.assign(effect, { subscribe }) : effect];
   });
   return Object.fromEntries(effects);
+}
+
+/** Like `cluster.removeMachine(name)`. */
+export function removeMachine(
+  cluster: { removeMachine(name: string, options?: CallOptions): Promise<boolean> },
+  name: string,
+): Effect.Effect<boolean, Failure> {
+  return call((signal) => cluster.removeMachine(name, { signal }));
 }

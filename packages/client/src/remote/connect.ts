@@ -161,6 +161,14 @@ export class RemoteCluster implements AsyncDisposable {
   }
 
   /**
+   * Deletes the state and timers of a machine whose code the nodes no longer have. Resolves with false if it has none. It needs the
+   * permission `administer`.
+   */
+  removeMachine(name: string, options?: CallOptions): Promise<boolean> {
+    return this.#machines.remove(name, options);
+  }
+
+  /**
    * A job queue. It needs no set-up, and closes with the cluster.
    *
    * @example

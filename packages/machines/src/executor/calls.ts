@@ -89,9 +89,15 @@ export function readQueryReply(reply: ByteReader): QueryReply {
 
 const commandKinds: ReadonlySet<number> = new Set([machineCallKind.command, machineCallKind.removal]);
 const queryKinds: ReadonlySet<number> = new Set([machineCallKind.query]);
+const removalKinds: ReadonlySet<number> = new Set([machineCallKind.removal]);
 
 export function isRequestForExecutor(request: Uint8Array): boolean {
   return isOfClient(request) && hasCallOfKind(request, true, commandKinds);
+}
+
+/** Only clients that may administer can send such a request. */
+export function hasRemoval(request: Uint8Array): boolean {
+  return hasCallOfKind(request, true, removalKinds);
 }
 
 export function isReadForExecutor(read: Uint8Array): boolean {

@@ -1,5 +1,5 @@
 /** Decides which messages a client may send to a node. */
-import { hasLeaderCommand, hasRecordCommand, isOfClient, isRead } from "@synod/machines/internal";
+import { hasLeaderCommand, hasRecordCommand, hasRemoval, isOfClient, isRead } from "@synod/machines/internal";
 import { needsAdministration, storeMachine } from "@synod/store/internal";
 import { isCommand } from "@synod/protocol/internal";
 import { permissions, type Permission } from "@synod/transports/internal/network";
@@ -39,7 +39,8 @@ export function maySend(may: Permission, message: ClientMessage, machine: string
   const isStore = machine === storeMachine;
   if (isStore && message.command instanceof Uint8Array && hasLeaderCommand(message.command)) return false;
   if (may === "administer") return true;
-  const isReserved = message.command instanceof Uint8Array && hasRecordCommand(message.command);
+  const { command } = message;
+  const isReserved = command instanceof Uint8Array && (hasRecordCommand(command) || hasRemoval(command));
   const administers = isStore && (isReserved || needsAdministration(message));
   return !administers && permissions.indexOf(may) >= permissions.indexOf(needed);
 }
