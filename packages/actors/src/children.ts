@@ -79,7 +79,8 @@ export class Children {
   #spawn(child: Child): Effect.Effect<void, ActorError> {
     const { placement, paths, machine, machines, snapshotBytes, segmentBytes, quota, separate } = this.#settings;
     const { protocol, configuration } = this.#settings.plan;
-    const ofAll = { placement, protocol, configuration, machine, machines, snapshotBytes, segmentBytes, quota };
+    const ofMachines = { machine, machines, callLimitMs: this.#settings.callLimitMs };
+    const ofAll = { placement, protocol, configuration, ...ofMachines, snapshotBytes, segmentBytes, quota };
     return Effect.gen({ self: this }, function* () {
       if (!child.wanted || child.running !== undefined) return;
       if (child.exclusion !== undefined) return failAllRoles(child, child.exclusion);

@@ -22,3 +22,4 @@ export { startWorker } from "./worker-script.ts";
 export { hasCode, isDiskError, lacksFiles, mayPass } from "./passing-failures.ts";
 export { guardedLogger, toStderr } from "./stderr.ts";
 export { reportRejectionsOf } from "./stray-rejections.ts";
+export { callLimits } from "./executor/limits.ts";

@@ -8,7 +8,8 @@ import { performance } from "node:perf_hooks";
 import { newActor, type Actor, type ActorContext } from "./actor.ts";
 import type { MachineModule, RoleRecovery, WorkerMessage, WorkerSettings } from "./control.ts";
 import { importEarlierCode, notImported } from "./earlier-code.ts";
-import { defaultCallLimitMs, ExecutorHandle } from "./executor/executor-handle.ts";
+import { ExecutorHandle } from "./executor/executor-handle.ts";
+import { callLimits } from "./executor/limits.ts";
 import { importMachine, keyValueModule } from "./machine-module.ts";
 import { failureCodeOf } from "./passing-failures.ts";
 import type { Pulse } from "./pulse.ts";
@@ -137,7 +138,7 @@ export class NodeActors {
   }
 
   #startExecutor(): Promise<void> {
-    const { node, machines: modules = [], callLimitMs = defaultCallLimitMs } = this.#settings;
+    const { node, machines: modules = [], callLimitMs = callLimits.defaultMs } = this.#settings;
     const { pulse, facts } = this.#thread;
     const hasCode = (code: readonly Need[]): void => facts?.has(code);
     this.#executor = new ExecutorHandle({

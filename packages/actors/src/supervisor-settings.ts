@@ -15,6 +15,8 @@ export interface SupervisorSettings {
   readonly machine: MachineModule;
   /** The machines that run beside the store. */
   readonly machines?: readonly DefinitionsModule[] | undefined;
+  /** How long a command or query of a machine may run. */
+  readonly callLimitMs?: number | undefined;
   /** The keys, and where signatures are computed; for protocols with signatures. */
   readonly signing?: SigningSettings | undefined;
   /**

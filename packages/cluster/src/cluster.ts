@@ -130,6 +130,7 @@ export class Cluster implements AsyncDisposable {
       paths: { by: paths },
       machine,
       machines: modulesOf(machines),
+      callLimitMs: checked.callLimitMs,
       quota: quotaOf(checked, roster.nodes.length),
       signing: identity && { ...identity, place },
       folder: kept?.folder,

@@ -11,7 +11,7 @@ import {
   type QuorumSizes,
   type SigningPlace,
 } from "@synod/actors";
-import { guardedLogger, toStderr, usualPlacement, type Plan } from "@synod/actors/internal";
+import { callLimits, guardedLogger, toStderr, usualPlacement, type Plan } from "@synod/actors/internal";
 import { faultOfNames, isDefinitions, type MachineDefinition } from "@synod/machines/internal";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
@@ -68,6 +68,8 @@ export interface ClusterOptions {
   readonly signatures?: SigningPlace | undefined;
   /** Machines from `defineMachine` that run beside the store, with `multi` and `cheap`. */
   readonly machines?: readonly MachineDefinition[] | undefined;
+  /** How long a command or query of a machine may run before it fails with `CallAborted`, from 100 ms to an hour; 10,000 by default. */
+  readonly callLimitMs?: number | undefined;
   /** The module with a state machine of your own, in place of the key-value store. */
   readonly machine?: MachineSource | undefined;
   /**
@@ -78,7 +80,7 @@ export interface ClusterOptions {
   /** The size of a log file in bytes; 8 MiB by default. */
   readonly segmentBytes?: number | undefined;
   /**
-   * The limit for the size of the store, from 1 MiB to 8 GiB, for `multi` and `cheap`. By default 2 GiB, or a quarter of each
+   * The limit for the size of the store, machines and jobs together, from 1 MiB to 8 GiB, for `multi` and `cheap`. By default 2 GiB, or a quarter of each
    * node's share of the memory if that is less.
    */
   readonly quotaBytes?: number | undefined;
@@ -122,6 +124,7 @@ const rules: Readonly<Record<keyof ClusterOptions, Rule>> = {
   electionTimeoutMs: between(electionTimeouts.minMs, electionTimeouts.maxMs),
   signatures: oneOf("pool", "inline"),
   machines: ["a list of results of defineMachine", isDefinitions],
+  callLimitMs: between(callLimits.minMs, callLimits.maxMs),
   machine: ["an object { url, factory }", isMachine],
   snapshotBytes: size,
   segmentBytes: size,
@@ -155,6 +158,7 @@ export interface CheckedOptions {
   readonly signatures: SigningPlace;
   readonly machine: MachineModule | undefined;
   readonly machines?: readonly MachineDefinition[] | undefined;
+  readonly callLimitMs?: number | undefined;
   readonly snapshotBytes: number;
   readonly segmentBytes: number;
   readonly quotaBytes?: number | undefined;
@@ -182,7 +186,9 @@ export const checkOptions = Effect.fnUntraced(function* (
     catch: (cause) =>
       new ConfigurationError({ message: cause instanceof Error ? cause.message : String(cause), cause }),
   });
-  const ofStore = options.machines?.length ? "machines" : options.quotaBytes && "quotaBytes";
+  const ofStore = options.machines?.length
+    ? "machines"
+    : (["quotaBytes", "callLimitMs"] as const).find((name) => options[name]);
   if (ofStore && (plan.joiners === undefined || options.machine !== undefined)) {
     const message = `cluster options: ${ofStore}: only the store of multi and cheap has this setting; leave it out`;
     return yield* new ConfigurationError({ message });
@@ -198,6 +204,7 @@ export const checkOptions = Effect.fnUntraced(function* (
     signatures: options.signatures ?? "pool",
     machine: options.machine && { ...options.machine, url: moduleUrl(options.machine.url) },
     machines: options.machines,
+    callLimitMs: options.callLimitMs,
     snapshotBytes: options.snapshotBytes ?? 4 * mebibyte,
     segmentBytes: options.segmentBytes ?? 8 * mebibyte,
     quotaBytes: options.quotaBytes,

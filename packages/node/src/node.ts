@@ -205,6 +205,7 @@ export class Node implements AsyncDisposable {
       main: { answer: async (question) => (await whenStarted.promise).answer(question), revoked: revoked.set },
       machine,
       machines: [...modulesOf(machines), ...(config.machines ?? []).map((url) => ({ url }))],
+      callLimitMs: checked.callLimitMs,
       network,
       folder: kept.folder,
       snapshotBytes,

@@ -10,7 +10,6 @@ import { startWorker } from "../worker-script.ts";
 import { framesOf } from "./frames.ts";
 import { progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
 
-export const defaultCallLimitMs = 10_000;
 /** `initial` and `migrate` may take this many times as long. */
 const beginFactor = 12;
 /** Looks are counted in place of time, so that a process that was paused aborts nothing. */

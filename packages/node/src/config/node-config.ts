@@ -10,6 +10,7 @@ export const clusterSettings = [
   "quorums",
   "reads",
   "electionTimeoutMs",
+  "callLimitMs",
   "snapshotBytes",
   "segmentBytes",
   "quotaBytes",
@@ -50,11 +51,12 @@ export interface NodeConfig {
   readonly electionTimeoutMs?: number | undefined;
   /** The URLs of modules. The machines that they export run beside the store. */
   readonly machines?: readonly string[] | undefined;
+  readonly callLimitMs?: number | undefined;
   /** A state machine to run instead of the key-value store. */
   readonly machine?: MachineModule | undefined;
   readonly snapshotBytes?: number | undefined;
   readonly segmentBytes?: number | undefined;
-  /** The limit for the size of the store. The lowest of all members counts. */
+  /** The limit for the size of the store, machines and jobs. The lowest of all members counts. */
   readonly quotaBytes?: number | undefined;
   /** The continuous backup; undefined for none. */
   readonly backup?: BackupConfig | undefined;

@@ -1,4 +1,5 @@
 /** The valid values of each setting of a node and of a peer. */
+import { callLimits } from "@synod/actors/internal";
 import { electionTimeouts, maxAcceptors, maxNode } from "@synod/protocol/internal";
 import { isClientName, permissions, readPlace, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
@@ -98,6 +99,7 @@ export const nodeFields = {
       message: "expected a list of files, such as [machines.js]",
     }),
   ),
+  callLimitMs: Schema.optional(wholeNumber(callLimits.minMs, callLimits.maxMs)),
   machine: Schema.optional(
     Schema.Struct({
       module: text("expected the file of the module with the state machine"),

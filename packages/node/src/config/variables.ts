@@ -157,6 +157,12 @@ export const nodeVariables = [
     about: "Modules that export machines from defineMachine, which run beside the store",
   },
   {
+    name: "call-limit-ms",
+    path: ["callLimitMs"],
+    value: "NUMBER",
+    about: "Abort a command or query of a machine after this many milliseconds. Default: 10000",
+  },
+  {
     name: "machine-module",
     path: ["machine", "module"],
     value: "FILE",
@@ -174,7 +180,12 @@ export const nodeVariables = [
     value: "NUMBER",
     about: "Take a snapshot after this many bytes of applied commands",
   },
-  { name: "quota-bytes", path: ["quotaBytes"], value: "NUMBER", about: "Limit for the size of the store in bytes" },
+  {
+    name: "quota-bytes",
+    path: ["quotaBytes"],
+    value: "NUMBER",
+    about: "Limit for the size of the store, machines and jobs in bytes",
+  },
   { name: "segment-bytes", path: ["segmentBytes"], value: "NUMBER", about: "Size of a log file in bytes" },
   {
     name: "backup",

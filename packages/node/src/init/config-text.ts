@@ -82,9 +82,10 @@ observe: 127.0.0.1:${observedPort(listen.port, shared)}
 
 # reads: leased               # faster reads, but only correct if no clock runs 10 % faster than another
 # electionTimeoutMs: 1000     # fewer elections on busy machines than with 200, but a longer wait when the leader fails
+# callLimitMs: 10000          # a command or query of a machine is aborted after this long
 # snapshotBytes: 4194304      # take a snapshot after this many bytes of commands
 # segmentBytes: 8388608       # the size of a log file
-# quotaBytes: 2147483648      # the limit for the size of the store; the lowest of all members counts
+# quotaBytes: 2147483648      # the limit for the size of the store, machines and jobs; the lowest of all members counts
 `;
 }
 
