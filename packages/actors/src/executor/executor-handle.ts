@@ -8,12 +8,15 @@ import { MessageChannel, type MessagePort, type Worker } from "node:worker_threa
 import type { DefinitionsModule } from "../control.ts";
 import { startWorker } from "../worker-script.ts";
 import { framesOf } from "./frames.ts";
+import { heapLimitBytes, withSpareHeap } from "./limits.ts";
 import { progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
 
 /** `initial` and `migrate` may take this many times as long. */
 const beginFactor = 12;
 /** Looks are counted in place of time, so that a process that was paused aborts nothing. */
-const lookMs = 50;
+const lookMs = 20;
+/** A heap above its limit is blamed on a step only if it has grown by this share of the limit during that step. */
+const growthShare = 1 / 4;
 /** The drafts of a large call live until it ends. With less room for new objects, copying them would double its time. */
 const resourceLimits = { maxYoungGenerationSizeMb: 48 };
 
@@ -44,6 +47,10 @@ export class ExecutorHandle implements ExecutorLink {
   #looking: NodeJS.Timeout | undefined;
   /** The count of steps at the last look, and for how long it has been the same. */
   #seen = { count: 0, forMs: 0 };
+  readonly #heapBytes = heapLimitBytes();
+  /** The least memory that the thread has had during the step with this count. */
+  #least = { count: 0, bytes: 0 };
+  #isMeasuring = false;
 
   constructor(options: ExecutorOptions) {
     this.#options = options;
@@ -87,13 +94,14 @@ export class ExecutorHandle implements ExecutorLink {
     const { node, modules, notify } = this.#options;
     const { port1: port, port2 } = new MessageChannel();
     const progress = new Float64Array(new SharedArrayBuffer(8 * progressField.end));
-    const workerData: ExecutorSettings = { modules, port: port2, progress };
+    const workerData: ExecutorSettings = { modules, port: port2, progress, heapBytes: this.#heapBytes };
     const options = { name: `node ${node} executor`, workerData, transferList: [port2], resourceLimits };
-    const thread = {
-      worker: startWorker({ name: "executor-thread", beside: import.meta.url }, options),
-      port,
-      progress,
-    };
+    const script = { name: "executor-thread", beside: import.meta.url };
+    const worker = withSpareHeap((maxOldGenerationSizeMb) =>
+      startWorker(script, { ...options, resourceLimits: { maxOldGenerationSizeMb } }),
+    );
+    const thread = { worker, port, progress };
+    [this.#least, this.#isMeasuring] = [{ count: 0, bytes: 0 }, false];
     thread.worker.on("error", (failure) => {
       if (errorCode(failure) === "ERR_WORKER_OUT_OF_MEMORY") return this.#end(thread, "memory", "it ran out of memory");
       this.#starting?.reject(failure);
@@ -126,8 +134,22 @@ export class ExecutorHandle implements ExecutorLink {
     const limitMs = this.#options.callLimitMs * (kind === stepKind.begin ? beginFactor : 1);
     const isOverdue = forMs >= limitMs && this.#seen.forMs < limitMs;
     this.#seen = { count, forMs };
-    if (!isOverdue) return;
-    if (kind !== stepKind.none) void this.#abort(thread, count, limitMs);
+    if (kind === stepKind.none) return;
+    if (isOverdue) void this.#abort(thread, count, limitMs);
+    if (!this.#isMeasuring) void this.#measure(thread, count);
+  }
+
+  async #measure(thread: Thread, count: number): Promise<void> {
+    this.#isMeasuring = true;
+    // It fails if the thread has ended, which its listeners report.
+    const heap = await thread.worker.getHeapStatistics().catch(() => undefined);
+    if (thread !== this.#thread) return;
+    this.#isMeasuring = false;
+    if (heap === undefined || thread.progress[progressField.count] !== count) return;
+    const bytes = heap.used_heap_size + heap.external_memory;
+    if (count !== this.#least.count || bytes < this.#least.bytes) this.#least = { count, bytes };
+    if (bytes <= Math.max(this.#heapBytes, this.#least.bytes + growthShare * this.#heapBytes)) return;
+    this.#end(thread, "memory", `it ran out of memory, of which its thread has ${this.#heapBytes / 2 ** 20} MiB`);
   }
 
   async #abort(thread: Thread, count: number, limitMs: number): Promise<void> {

@@ -1,7 +1,6 @@
 /** The script of an executor's thread. It is the only thread of a node that runs the code of machines. */
 import { Executor, messageOf, stepKind, type Turn } from "@synod/machines/internal";
 import { performance } from "node:perf_hooks";
-import { getHeapStatistics } from "node:v8";
 import { workerData } from "node:worker_threads";
 import { importDefinitions } from "../definitions.ts";
 import { progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
@@ -9,7 +8,7 @@ import { progressField, type ExecutorMessage, type ExecutorSettings } from "./me
 /** The objects of machines may take this share of the heap. The rest is for the drafts of a large command, a new base, and a migration. */
 const heapShare = 1 / 4;
 
-const { modules, port, progress }: ExecutorSettings = workerData;
+const { modules, port, progress, heapBytes }: ExecutorSettings = workerData;
 const tell = (message: ExecutorMessage): void => port.postMessage(message);
 
 const executor = new Executor(await importDefinitions(modules), {
@@ -17,7 +16,7 @@ const executor = new Executor(await importDefinitions(modules), {
   wallClock: Date.now,
   nowMs: performance.now.bind(performance),
   random: Math.random,
-  heapBytes: getHeapStatistics().heap_size_limit * heapShare,
+  heapBytes: heapBytes * heapShare,
   enter(kind, first, second) {
     progress[progressField.count] = (progress[progressField.count] ?? 0) + 1;
     progress[progressField.isRunning] = kind;

@@ -5,6 +5,8 @@ import type { DefinitionsModule } from "../control.ts";
 
 export interface ExecutorSettings {
   readonly modules: readonly DefinitionsModule[];
+  /** The memory of the thread, beyond which a call is aborted. */
+  readonly heapBytes: number;
   /** Carries turns, and these messages. */
   readonly port: MessagePort;
   /** Shared memory, which can be read while the thread is stuck, and after it has ended. */
