@@ -12,6 +12,8 @@ export class MemberFacts {
   readonly own: Record<string, unknown>;
   /** The facts of each other node that has greeted this one. */
   others: ReadonlyMap<number, Facts> = new Map();
+  /** Called when the own facts have changed. */
+  changed: (() => void) | undefined;
   #members: readonly number[] = [];
   #machine: StateMachine | undefined;
 
@@ -60,6 +62,7 @@ export class MemberFacts {
   /** This node has the code of these machines. */
   has(code: readonly Need[]): void {
     Object.assign(this.own, codeFacts(code));
+    this.changed?.();
   }
 
   /** The absent mains of `cheap` count too, because they must apply the log when they return. */

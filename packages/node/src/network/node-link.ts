@@ -3,6 +3,7 @@
  * nodes with higher numbers and by clients. So two nodes share one connection. A new node has the highest number, so it
  * can call all others even if they do not know it yet.
  */
+import type { Facts } from "@synod/actors/internal";
 import type { NoticeEvent } from "@synod/actors";
 import type { NodeStarts } from "@synod/actors/internal";
 import { homeOf, nodeOf, roleOf, type Address, type RoleStatus } from "@synod/protocol/internal";
@@ -129,7 +130,11 @@ export class NodeLink {
           // This is sent before any frame, and the other end stores it before it relies on later messages.
           this.transport.say(
             endpoint,
-            JSON.stringify({ start: this.#options.starts.latest, clientUrls: this.clientUrls.all }),
+            JSON.stringify({
+              start: this.#options.starts.latest,
+              clientUrls: this.clientUrls.all,
+              facts: this.greetings.own,
+            }),
           );
           this.#reportEvent(`node ${nodeOf(endpoint)}`, "is connected", "connected");
           this.#places.keep(this.#book.nodes);
@@ -218,6 +223,12 @@ export class NodeLink {
     if (mustStop !== undefined)
       differs(Object.assign(new StorageError("corrupt", folder, mustStop), { code: "different" }));
     this.#sayToNodes({ applied: blocks });
+  }
+
+  /** Tells the other nodes that the facts of this node's greeting have changed, for example because a migration has failed. */
+  greet(facts: Facts): void {
+    this.greetings.own = facts;
+    this.#sayToNodes({ facts });
   }
 
   /** Sets the current members. Nodes that are about to join may still connect. Absent mains are called as often as members. */
@@ -327,9 +338,13 @@ export class NodeLink {
     }
   }
 
-  /** Another node reports addresses, revoked keys, its latest start, or a digest of its applied commands. */
+  /** Another node reports its facts, addresses, revoked keys, its latest start, or a digest of its applied commands. */
   #receiveReport(node: number, text: string): void {
-    const { nodes, clientUrls, revoked, start, applied, delivered } = readObject(text);
+    const { nodes, clientUrls, revoked, start, applied, delivered, facts } = readObject(text);
+    if (typeof facts === "object" && facts !== null) {
+      this.greetings.greeted(node, { ...facts, node, isDown: false });
+      this.#options.changed?.();
+    }
     this.revocations.add(revoked);
     this.#book.addHints(nodes);
     if (clientUrls !== undefined && this.clientUrls.hear(node, clientUrls, this.#book.numbers)) {

@@ -119,6 +119,8 @@ export interface ConsensusCalls {
   notify(message: WorkerMessage): void;
   /** See `NodeLink.setMembers`. */
   setMembers(nodes: readonly number[], absent?: readonly number[], highest?: number): void;
+  /** See `NodeLink.greet`. */
+  greet(facts: Facts): void;
   statuses(): Readonly<Partial<Record<NodeRole, RoleStatus>>>;
   /** Accepts a client of the state thread, as if it came over the network. */
   accept(port: MessagePort): void;

@@ -45,6 +45,7 @@ const state: StateHandle = new StateHandle(
   {
     notify: (message) => notifyParent(node, message),
     setMembers: (...members) => link.setMembers(...members),
+    greet: (facts) => link.greet(facts),
     statuses: () => ({ proposer: thread.statusOf("proposer"), acceptor: thread.statusOf("acceptor") }),
     accept: (port) => link.transport.accept(port),
   },

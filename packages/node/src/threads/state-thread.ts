@@ -87,6 +87,7 @@ function reconcileRevoked(fresh: readonly RevokedKey[]): readonly RevokedKey[] {
 obeyParent<StateControl>({
   start: (roles) => thread.start(roles),
   run() {
+    facts.changed = () => void consensus.greet(facts.own);
     thread.pulse.start();
     return (migrated = migrateStore());
   },
