@@ -43,7 +43,7 @@ groups:
         annotations:
           summary: >-
             The state machine of a node has failed: it does not answer, or cannot save snapshots.
-          action: The node's log has the cause. A node that lacks the code of a machine needs a restart with it. A replica that differs from the majority repairs itself, but the cause remains. docs/machines.md describes each case.
+          action: The node's log has the cause. A replica that differs from the majority repairs itself, but the cause remains. docs/machines.md describes each case.
 
       - alert: SynodNodesDiffer
         expr: synod_different_nodes > 0
@@ -76,14 +76,21 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The store has refused a write because of its quota, and still has no room for it.
-          action: Delete keys, or raise quotaBytes on each node and restart them one by one.
+          action: Delete keys, jobs or data of machines, or raise quotaBytes on each node and restart them one by one.
 
       - alert: SynodStoreNearlyFull
         expr: max by (job) (synod_store_bytes / synod_store_quota_bytes) >= 0.8
         labels: { severity: warning }
         annotations:
-          summary: The store has 80 % of its quota.
-          action: Delete keys, or raise quotaBytes on each node and restart them one by one.
+          summary: The store, machines and jobs have 80 % of the quota.
+          action: Delete keys, jobs or data of machines, or raise quotaBytes on each node and restart them one by one.
+
+      - alert: SynodMachinesNearlyFull
+        expr: max by (job) (synod_machine_bytes / synod_machine_limit_bytes) >= 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: Machines and jobs have 80 % of what the executor's heap allows. At 100 %, commands that add data are refused.
+          action: Remove jobs or data of machines, or give each node more memory or a higher --max-old-space-size, and restart them one by one.
 
       - alert: SynodStorageDamaged
         expr: sum by (job, instance) (synod_storage_damages_total) > 0

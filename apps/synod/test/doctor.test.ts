@@ -162,6 +162,11 @@ test("the quota is a problem from 80 %, and critical once a write was refused", 
   ]);
 });
 
+test("machines are a problem from 80 % of what the executor's heap allows", () => {
+  const filled = (machineBytes: number) => found(third({ all: { machineBytes, machineLimitBytes: 1000 } }));
+  expect([790, 800, 995].map(filled)).toEqual([[], ["warning quota 3"], ["critical quota 3"]]);
+});
+
 test("the client's own certificate is checked", () => {
   expect(found(third({}), { clientCertificateEndsMs: inDays(10) })).toEqual(["warning certificate"]);
 });

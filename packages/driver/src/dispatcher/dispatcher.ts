@@ -151,7 +151,11 @@ export class Dispatcher {
     const machineBytes = this.#journals?.sizeBytes ?? 0;
     return this.#batches === undefined
       ? { machineBytes }
-      : { machineBytes, epoch: this.#batches.epoch, machineLimitBytes: this.#limitBytes };
+      : {
+          machineBytes,
+          epoch: this.#batches.epoch,
+          ...(this.#limitBytes > 0 && { machineLimitBytes: this.#limitBytes }),
+        };
   }
 
   close(): void {

@@ -87,7 +87,7 @@ export class Executor {
       lacks: this.#lacks.splice(0),
       wakeInMs: Math.max(0, wakeAtMs - nowMs),
       code: this.code,
-      limitBytes: this.#quota.limitBytes,
+      limitBytes: this.#host.heapBytes,
       notices: this.#notices.splice(0),
     };
   }

@@ -18,7 +18,7 @@ export class Quota {
     this.#heapBytes = heapBytes;
   }
 
-  get limitBytes(): number {
+  get #limitBytes(): number {
     return Math.min(this.quotaBytes, this.#heapBytes);
   }
 
@@ -26,14 +26,14 @@ export class Quota {
   admit(machine: string, growthBytes: number, share: number): void {
     if (growthBytes <= 0) return;
     const { sizeBytes, loaded } = this.#machines;
-    if (sizeBytes + growthBytes <= share * this.limitBytes || share === Infinity) return;
+    if (sizeBytes + growthBytes <= share * this.#limitBytes || share === Infinity) return;
     for (const each of loaded) each.needsRecount = true;
     const isHeap = this.#heapBytes < this.quotaBytes;
     const limit = isHeap ? "their executor's heap has room for" : "the store leaves them of the quota";
     const remedy = isHeap ? "give Node more memory with --max-old-space-size" : "raise quotaBytes";
     const message =
       `machines, timers and jobs take ${mebibytes(sizeBytes)}, this call adds ${Math.ceil(growthBytes)} bytes, and ${limit} ` +
-      `${mebibytes(this.limitBytes)}; remove data, or ${remedy}`;
+      `${mebibytes(this.#limitBytes)}; remove data, or ${remedy}`;
     throw machine === queues.name ? new QueueFull(message) : new QuotaExceeded(message);
   }
 }

@@ -52,7 +52,7 @@ export interface TurnResult {
   readonly wakeInMs: number;
   /** The machines that it can run. */
   readonly code: readonly Need[];
-  /** What all machines may have, by the quota or by its heap. */
+  /** What all machines may take of its heap. */
   readonly limitBytes: number;
   /** Failures that no caller gets. */
   readonly notices: readonly string[];

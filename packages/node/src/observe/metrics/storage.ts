@@ -60,7 +60,7 @@ export const storageMetrics: readonly Metric[] = [
   {
     name: "synod_store_bytes",
     type: "gauge",
-    help: "The size of the store that counts towards its quota; only with multi and cheap.",
+    help: "What the store, machines and jobs take of the quota; only with multi and cheap.",
     read: fieldOf("learner", "storeBytes"),
   },
   {
@@ -74,6 +74,18 @@ export const storageMetrics: readonly Metric[] = [
     type: "gauge",
     help: "1 while the store has no room for the last write that it refused; only with multi and cheap.",
     read: fieldOf("learner", "isStoreFull"),
+  },
+  {
+    name: "synod_machine_bytes",
+    type: "gauge",
+    help: "The estimated memory of machines, timers and jobs; only with multi and cheap.",
+    read: fieldOf("learner", "machineBytes"),
+  },
+  {
+    name: "synod_machine_limit_bytes",
+    type: "gauge",
+    help: "What the executor's heap allows them; only on the leader of multi and cheap.",
+    read: fieldOf("learner", "machineLimitBytes"),
   },
   {
     name: "synod_log_bytes",
