@@ -27,7 +27,7 @@ const apart = ["piscina", "etcd3", "@aws-sdk/client-s3"];
 // A module whose name ends with `worker` or `-thread` counts as the script of a thread, and gets its own copy of each library.
 const starts = [
   "command/dist/main.js",
-  ...["test-tools/dist/bench/counter.js", "test-tools/dist/bench/goals/measured-program.js"],
+  ...["test-tools/dist/bench/bank.js", "test-tools/dist/bench/goals/measured-program.js"],
   ...filesIn("dist", "*/dist/**/{worker,*-worker,*-thread}.js"),
 ];
 const made = new Set(filesIn(".", "dist/*/bin/*.js").map((path) => join(root, path)));

@@ -27,11 +27,7 @@ describe("bench", () => {
     {
       operation: "command",
       ignored: ["--payload", "100000", "--keys", "9", "--kills", "1"],
-      notices: [
-        "--payload has no effect with --operation command",
-        "--keys has no effect with --operation command",
-        "--kills has no effect without --networked",
-      ],
+      notices: ["--payload has no effect with --operation command", "--kills has no effect without --networked"],
     },
   ])(
     "--operation $operation is measured, and names flags without an effect",

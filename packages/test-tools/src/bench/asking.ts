@@ -5,7 +5,7 @@ import type { Load } from "./measure.ts";
 
 /**
  * The operations of a store: writes, linearizable reads, reads that accept an older answer, nine reads for each write,
- * or commands of another state machine. "send" is for protocols whose members send plain messages.
+ * or transfers in a defined machine. "send" is for protocols whose members send plain messages.
  */
 export const operations = ["put", "get", "stale-get", "mixed", "command", "send"] as const;
 export type Operation = (typeof operations)[number];

@@ -12,11 +12,11 @@ import { join } from "node:path";
 import type { Reads, Recovery } from "@synod/cli/command-line";
 import { attempt, ProgramError } from "@synod/cli/failure";
 import type { ClusterWork, Operation } from "./asking.ts";
+import { bank } from "./bank.ts";
 import { CostMeter, type Costs } from "./costs.ts";
 import { startFloor } from "./floor.ts";
 import { newClusterLoad } from "./load.ts";
 import { Meter, rounded, type Measurement } from "./measure.ts";
-import { ownMachine } from "./store-load.ts";
 
 /** The options for starting the cluster. */
 export interface ClusterSettings {
@@ -116,7 +116,7 @@ export function clusterOptionsOf(settings: ClusterSettings, operation?: Operatio
     ...(quorums === undefined ? {} : { quorums }),
     ...(recovery === undefined ? {} : { recovery }),
     ...(reads === undefined ? {} : { reads }),
-    ...(operation === "command" ? { machine: ownMachine } : {}),
+    ...(operation === "command" ? { machines: [bank] } : {}),
   };
   return { protocol, nodes, placement, paths, signatures, ...chosen };
 }

@@ -57,12 +57,14 @@ export const benchCommand = Command.make(
     ),
     operation: Flag.Literals("operation", operations).pipe(
       Flag.withDescription(
-        "What the clients do: put (the default), get, stale-get (a get up to a second old), mixed (nine gets for each put), command (on a state machine of its own), or send (messages to all members of derecho)",
+        "What the clients do: put (the default), get, stale-get (a get up to a second old), mixed (nine gets for each put), command (a transfer between two accounts of a defineMachine), or send (messages to all members of derecho)",
       ),
       Flag.withDefault("put"),
     ),
     keys: wholeNumber("keys", 1, 10_000_000).pipe(
-      Flag.withDescription("How many keys the store has before the measurement. Default: one for each client"),
+      Flag.withDescription(
+        "How many keys the store has before the measurement. Default: one for each client. With --operation command: how many accounts, by default 10000",
+      ),
       Flag.optional,
     ),
     seconds: wholeNumber("seconds", 1, 3600).pipe(
@@ -120,23 +122,25 @@ export const benchCommand = Command.make(
         const report = measureGoals({ seconds: flags.seconds, data: Option.getOrUndefined(data) });
         return yield* Effect.flatMap(report, (measured) => print(measured, showGoals));
       }
-      const { usualNodes, service } = yield* loaded(flags.protocol);
+      const { usualNodes, service, runsMachines } = yield* loaded(flags.protocol);
       if (service !== "store" && (operation !== "put" || Option.isSome(flags.keys))) {
         return yield* refuse(
           `${flags.protocol} has no key-value store, which --operation and --keys need; use a protocol such as multi`,
         );
       }
+      if (operation === "command" && !runsMachines)
+        return yield* refuse(`${flags.protocol} runs no machines, which --operation command needs; use multi or cheap`);
       const isApart = isNetworked || isEtcd;
       if (isApart && (flags.protocol !== "multi" || Option.getOrElse(flags.nodes, () => 3) !== 3)) {
         const flag = isEtcd ? "--etcd" : "--networked";
         return yield* refuse(`${flag} always measures three nodes of multi: leave out --protocol and --nodes`);
       }
-      const isCounter = operation === "command" && !isApart;
+      const isTransfer = operation === "command" && !isApart;
       const warnings = ignoredFlags({
         etcd: isEtcd,
         networked: isNetworked,
         commands: Option.isSome(commands),
-        "operation command": isCounter,
+        "operation command": isTransfer,
         operation: operation !== "put",
         quorums: Option.isSome(flags.quorums),
         recovery: Option.isSome(flags.recovery),
@@ -151,7 +155,9 @@ export const benchCommand = Command.make(
         kills: flags.kills > 0,
       });
       for (const warning of warnings) yield* Console.error(warning);
-      const payloadBytes = Option.getOrElse(isCounter ? Option.none() : flags.payloadBytes, () => (isApart ? 100 : 16));
+      const payloadBytes = Option.getOrElse(isTransfer ? Option.none() : flags.payloadBytes, () =>
+        isApart ? 100 : 16,
+      );
       // With more clients, a tenth of the commands would already be under way when its time begins.
       const maxClients = Option.match(commands, { onNone: () => Infinity, onSome: (count) => Math.ceil(count / 10) });
       if (Option.exists(flags.clients, (count) => count > maxClients))
@@ -164,7 +170,7 @@ export const benchCommand = Command.make(
         quorums: Option.getOrUndefined(flags.quorums),
         recovery: Option.getOrUndefined(flags.recovery),
         reads: Option.getOrUndefined(flags.reads),
-        keys: isCounter ? undefined : Option.getOrUndefined(flags.keys),
+        keys: Option.getOrUndefined(flags.keys),
         data: Option.getOrUndefined(data),
       };
       const isStream = operation === "send" && Option.isNone(flags.clients) && Option.isNone(commands);

@@ -7,7 +7,7 @@ const unusedWith = {
   etcd: [...ofCluster, ...ofLoad, "kills", "networked"],
   networked: [...ofCluster, ...ofLoad, "clients"],
   commands: ["volatile"],
-  "operation command": ["payload", "keys"],
+  "operation command": ["payload"],
 } as const;
 
 type Measurement = keyof typeof unusedWith;

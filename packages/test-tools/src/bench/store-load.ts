@@ -1,18 +1,12 @@
-/** Creates the load for a key-value store or another state machine. */
-import { jsonCodec, type KeyValueClient } from "@synod/client";
+/** Creates the load for a key-value store or a machine beside it. */
+import type { KeyValueClient } from "@synod/client";
 import type { Cluster } from "@synod/cluster";
 import { patient, type Ask, type Asking, type ClusterWork, type Operation } from "./asking.ts";
-import type { Count } from "./counter.ts";
-
-/** The state machine for the operation `command`. */
-export const ownMachine = {
-  url: new URL(`./counter${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`, import.meta.url),
-  factory: "newCounter",
-};
+import { bank } from "./bank.ts";
 
 export function askingStore(cluster: Cluster, work: ClusterWork, value: string): Asking {
   const { clients, operation, keys: keyCount, senders } = work;
-  if (operation === "command") return counting(cluster, clients);
+  if (operation === "command") return transferring(cluster, keyCount);
   if (operation === "send") return sending(cluster, value, senders);
   const client = cluster.client();
   const keys = Array.from({ length: keyCount ?? clients }, (_, number) => `key-${number}`);
@@ -27,11 +21,18 @@ export function askingStore(cluster: Cluster, work: ClusterWork, value: string):
   };
 }
 
-function counting(cluster: Cluster, clients: number): Asking {
-  const client = cluster.machineClient(jsonCodec<Count, number, null, number>());
-  const names = Array.from({ length: clients }, (_, number) => `key-${number}`);
-  const ask: Ask = (number) => client.command(names[number] ?? "", patient);
-  return { ready: () => ask(0), ask };
+/** Each command moves a cent between two random accounts. */
+function transferring(cluster: Cluster, accounts = 10_000): Asking {
+  const client = cluster.clientOf(bank);
+  const anyAccount = (): number => Math.floor(Math.random() * accounts);
+  const openedAtOnce = 5000;
+  return {
+    async ready() {
+      for (let first = 0; first < accounts; first += openedAtOnce)
+        await client.open({ first, count: Math.min(openedAtOnce, accounts - first) }, patient);
+    },
+    ask: () => client.transfer({ from: anyAccount(), to: anyAccount(), cents: 1 }, patient),
+  };
 }
 
 /** Each client sends through one of the members, and gets its answer when all members have its message. */
