@@ -2,8 +2,8 @@
 import { readdirSync, statSync } from "node:fs";
 
 const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-if (major < 22 || (major === 22 && minor < 19)) {
-  process.stderr.write(`(error) synod needs Node 22.19 or newer; this is ${process.versions.node}\n`);
+if (!(major > 24 || (major === 24 && minor >= 8) || (major === 22 && minor >= 20))) {
+  process.stderr.write(`(error) synod needs Node 22.20+ or 24.8+; this is ${process.versions.node}\n`);
   process.exit(1);
 }
 
