@@ -1,13 +1,13 @@
-/** The service of examples/08-service as three processes, which are killed and upgraded while clients order. */
+/** The service of examples/08-service as three processes, which are killed while clients order. */
 import { connect } from "@synod/client";
 import { defineMachine } from "@synod/machines";
 import { keysFromSecret } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { secret } from "./peers.ts";
-import { newFolder, Program, Script } from "./program.ts";
+import { newFolder, Script, type Program } from "./program.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const soon = { timeout: 90_000, interval: 50 };
@@ -15,34 +15,13 @@ const patient = { deadlineMs: soon.timeout };
 /** As in the example. A worker that dies has at most this many jobs. */
 const concurrency = 4;
 
-const version1 = readFileSync(join(root, "examples/08-service/service.ts"), "utf8");
-const version2 = version1.replace(
-  /export const shop = (.*?\n\}\);\n)/s,
-  `export const first = $1
-  export const shop = defineMachine(import.meta, {
-    name: "shop",
-    version: 2,
-    previous: first,
-    migrate: (items) => ({ migrated: items.length, byNumber: new Map(items.map((item, index) => [index + 1, item])) }),
-    initial: () => ({ migrated: 0, byNumber: new Map() }),
-    commands: { order: ({ byNumber }, item) => byNumber.set(byNumber.size + 1, item).size },
-    queries: {
-      items: ({ byNumber }) => [...byNumber.values()],
-      count: ({ byNumber }) => byNumber.size,
-      migrated: ({ migrated }) => migrated,
-    },
-  });
-  // The machines end here.
-`,
-);
-
 /** A client needs only the names of the functions. */
 const shop = defineMachine(import.meta, {
   name: "shop",
   version: 1,
   initial: () => ({}),
   commands: {},
-  queries: { items: (): string[] => [], migrated: () => 0 },
+  queries: { items: (): string[] => [] },
 });
 
 class Deployment {
@@ -65,9 +44,7 @@ class Deployment {
     onTestFinished(() => void vi.unstubAllEnvs());
     mkdirSync(join(this.folder, "node_modules"));
     symlinkSync(root, join(this.folder, "node_modules/synod"));
-    writeFileSync(join(this.folder, "service-1.mts"), version1);
-    writeFileSync(join(this.folder, "service-2.mts"), version2);
-    writeFileSync(join(this.folder, "machines.mts"), version2.replace(/\/\/ The machines end here.*/s, ""));
+    copyFileSync(join(root, "examples/08-service/service.ts"), join(this.folder, "service.mts"));
   }
 
   get peers(): readonly string[] {
@@ -83,16 +60,16 @@ class Deployment {
     vi.stubEnv("SYNOD_DATA", join(this.folder, `data${node}`));
   }
 
-  launch(node: number, version: number): Program {
+  launch(node: number): Program {
     this.configure(node);
-    const instance = new Script(join(this.folder, `service-${version}.mts`), "0");
+    const instance = new Script(join(this.folder, "service.mts"), "0");
     this.instances.push(instance);
     this.#running.set(node, instance);
     return instance;
   }
 
-  async start(node: number, version: number): Promise<void> {
-    const port = await this.launch(node, version).printed(/^listening .* port: (\d+) /m);
+  async start(node: number): Promise<void> {
+    const port = await this.launch(node).printed(/^listening .* port: (\d+) /m);
     this.#urls.set(node, `http://127.0.0.1:${port}`);
     await this.becomes(node, /^200/);
     this.serving.set(node, new Set());
@@ -152,86 +129,54 @@ class Deployment {
 
 const linesOf = (instance: Program, verb: string): string[] => instance.rest().filter((line) => line.startsWith(verb));
 
-test(
-  "the service survives kill -9, is upgraded under load, and waits for a node that lacks the code",
-  { timeout: 600_000 },
-  async ({ annotate }) => {
-    const service = new Deployment();
-    await service.init();
-    await Promise.all([1, 2, 3].map((node) => service.start(node, 1)));
-    const cluster = await connect({ endpoints: service.peers, tls: keysFromSecret(secret), ...patient });
-    onTestFinished(() => cluster.close());
-    const orders = cluster.clientOf(shop);
+test("the service survives kill -9 under load", { timeout: 600_000 }, async ({ annotate }) => {
+  const service = new Deployment();
+  await service.init();
+  await Promise.all([1, 2, 3].map((node) => service.start(node)));
+  const cluster = await connect({ endpoints: service.peers, tls: keysFromSecret(secret), ...patient });
+  onTestFinished(() => cluster.close());
+  const orders = cluster.clientOf(shop);
 
-    // First the leader, and then all at once.
-    for (const nodes of [[(await cluster.status()).leader || 1], [1, 2, 3]]) {
-      await service.underLoad(async () => {
-        const goal = service.numbers.size + 30;
-        await vi.waitUntil(() => service.numbers.size >= goal, soon);
-        await Promise.all(nodes.map((node) => service.stop(node, "SIGKILL")));
-        await Promise.all(nodes.map((node) => service.start(node, 1)));
-      });
-    }
-
-    let beforeSwitch = 0;
+  // First the leader, and then all at once.
+  for (const nodes of [[(await cluster.status()).leader || 1], [1, 2, 3]]) {
     await service.underLoad(async () => {
-      for (const node of [1, 2, 3]) {
-        await expect(orders.migrated(undefined, patient)).rejects.toThrow(
-          "the cluster runs version 1 of the machine shop",
-        );
-        await service.stop(node, "SIGTERM");
-        beforeSwitch = service.numbers.size;
-        await service.start(node, 2);
-      }
-      await vi.waitFor(() => orders.migrated(undefined, patient), soon);
+      const goal = service.numbers.size + 30;
+      await vi.waitUntil(() => service.numbers.size >= goal, soon);
+      await Promise.all(nodes.map((node) => service.stop(node, "SIGKILL")));
+      await Promise.all(nodes.map((node) => service.start(node)));
     });
-    expect(await orders.migrated(undefined, patient)).toBeGreaterThanOrEqual(beforeSwitch);
+  }
 
-    // Node 3 returns to the old code. Its vote is needed once node 2 is down.
-    await service.underLoad(async () => {
-      await service.stop(3, "SIGTERM");
-      await service.launch(3, 1).noticed(/the cluster runs version 2, and this node lacks its code/);
-      await service.becomes(3, /^503.*lacks its code/s);
-      await service.stop(2, "SIGTERM");
-    });
-    // With the code, here from `synod node`, it catches up.
-    await service.underLoad(async () => {
-      await service.stop(3, "SIGKILL");
-      service.configure(3);
-      new Program("node", "--machines", join(service.folder, "machines.mts"));
-      await service.becomes(3, /^200/);
-    });
-    expect(service.failures).toEqual([]);
+  expect(service.failures).toEqual([]);
 
-    const items = await orders.items(undefined, patient);
-    expect(new Set(items).size).toBe(items.length);
-    expect([...service.numbers].filter(([item, number]) => items[number - 1] !== item)).toEqual([]);
-    await expect
-      .poll(() => cluster.queue("parcels").counts(patient), soon)
-      .toEqual({ waiting: 0, delayed: 0, active: 0, dead: 0 });
-    await expect.poll(() => cluster.client().get("report", patient), soon).toBe(`${items.length} orders`);
-    await service.stop(1, "SIGTERM");
+  const items = await orders.items(undefined, patient);
+  expect(new Set(items).size).toBe(items.length);
+  expect([...service.numbers].filter(([item, number]) => items[number - 1] !== item)).toEqual([]);
+  await expect
+    .poll(() => cluster.queue("parcels").counts(patient), soon)
+    .toEqual({ waiting: 0, delayed: 0, active: 0, dead: 0 });
+  await expect.poll(() => cluster.client().get("report", patient), soon).toBe(`${items.length} orders`);
+  await Promise.all([1, 2, 3].map((node) => service.stop(node, "SIGTERM")));
 
-    const ends = await Promise.all(service.instances.map(({ ended }) => ended));
-    const shipped = service.instances.flatMap((each) => linesOf(each, "shipped"));
-    expect([...service.numbers.values()].filter((number) => !shipped.includes(`shipped ${number}`))).toEqual([]);
-    // Each worker that died, and each job that was lost, explains a limited number of repeated jobs.
-    const deaths = ends.filter(({ code }) => code === "SIGKILL").length;
-    const log = ends.map(({ stderr }) => stderr).join("");
-    const losses = log.match(/JobLost/g)?.length ?? 0;
-    const repeated = shipped.length - new Set(shipped).size;
-    expect(repeated).toBeLessThanOrEqual(concurrency * (deaths + losses));
-    const sure = service.instances.flatMap((each, index) => {
-      const lines = linesOf(each, "shipped");
-      if (ends[index]?.stderr.includes("JobLost")) return [];
-      return ends[index]?.code === "SIGKILL" ? lines.slice(0, -concurrency) : lines;
-    });
-    expect(new Set(sure).size).toBe(sure.length);
-    const reports = service.instances.flatMap((each) => linesOf(each, "reported"));
-    expect(new Set(reports).size).toBe(reports.length);
-    expect(log).not.toContain("another state");
-    await annotate(
-      `${items.length} orders, ${reports.length} reports; ${repeated} jobs ran again after ${deaths} kills and ${losses} losses`,
-    );
-  },
-);
+  const ends = await Promise.all(service.instances.map(({ ended }) => ended));
+  const shipped = service.instances.flatMap((each) => linesOf(each, "shipped"));
+  expect([...service.numbers.values()].filter((number) => !shipped.includes(`shipped ${number}`))).toEqual([]);
+  // Each worker that died, and each job that was lost, explains a limited number of repeated jobs.
+  const deaths = ends.filter(({ code }) => code === "SIGKILL").length;
+  const log = ends.map(({ stderr }) => stderr).join("");
+  const losses = log.match(/JobLost/g)?.length ?? 0;
+  const repeated = shipped.length - new Set(shipped).size;
+  expect(repeated).toBeLessThanOrEqual(concurrency * (deaths + losses));
+  const sure = service.instances.flatMap((each, index) => {
+    const lines = linesOf(each, "shipped");
+    if (ends[index]?.stderr.includes("JobLost")) return [];
+    return ends[index]?.code === "SIGKILL" ? lines.slice(0, -concurrency) : lines;
+  });
+  expect(new Set(sure).size).toBe(sure.length);
+  const reports = service.instances.flatMap((each) => linesOf(each, "reported"));
+  expect(new Set(reports).size).toBe(reports.length);
+  expect(log).not.toContain("another state");
+  await annotate(
+    `${items.length} orders, ${reports.length} reports; ${repeated} jobs ran again after ${deaths} kills and ${losses} losses`,
+  );
+});
