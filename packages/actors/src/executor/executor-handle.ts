@@ -95,10 +95,10 @@ export class ExecutorHandle implements ExecutorLink {
     const { port1: port, port2 } = new MessageChannel();
     const progress = new Float64Array(new SharedArrayBuffer(8 * progressField.end));
     const workerData: ExecutorSettings = { modules, port: port2, progress, heapBytes: this.#heapBytes };
-    const options = { name: `node ${node} executor`, workerData, transferList: [port2], resourceLimits };
+    const options = { name: `node ${node} executor`, workerData, transferList: [port2] };
     const script = { name: "executor-thread", beside: import.meta.url };
     const worker = withSpareHeap((maxOldGenerationSizeMb) =>
-      startWorker(script, { ...options, resourceLimits: { maxOldGenerationSizeMb } }),
+      startWorker(script, { ...options, resourceLimits: { ...resourceLimits, maxOldGenerationSizeMb } }),
     );
     const thread = { worker, port, progress };
     [this.#least, this.#isMeasuring] = [{ count: 0, bytes: 0 }, false];
