@@ -4,6 +4,7 @@ import {
   encodePut,
   encodeRead,
   encodeRecordCommand,
+  encodeRemoval,
   peerNames,
   QueryWriter,
   RequestWriter,
@@ -88,4 +89,9 @@ test("a node shows its certificate only to an administrator, and without a key t
   });
   const refusal = { refused: expect.stringContaining("`administer`") };
   expect(answers).toMatchObject([refusal, refusal, { answer: { certificate, authority: certificate } }]);
+});
+
+test("only a client that may administer removes a machine", () => {
+  const removal = requestOf((command) => encodeRemoval(command, "shop"));
+  expect((["write", "administer"] as const).map((may) => maySend(may, removal, "kv/1"))).toEqual([false, true]);
 });
