@@ -15,8 +15,8 @@ export class Blocks {
   }
 
   append(bytes: Uint8Array): this {
-    for (let at = 0; at < bytes.length; ) {
-      if (this.#usedBytes === this.#last.length) this.#addBlock(bytes.length - at);
+    for (let at = 0; at < bytes.length;) {
+      if (this.#usedBytes === this.#last.length) this.#addBlock();
       const count = Math.min(bytes.length - at, this.#last.length - this.#usedBytes);
       this.#last.set(bytes.subarray(at, at + count), this.#usedBytes);
       this.#usedBytes += count;
@@ -26,9 +26,10 @@ export class Blocks {
     return this;
   }
 
-  #addBlock(wantedBytes: number): void {
+  /** A snapshot records where its parts end. So that equal journals give equal snapshots, this depends only on the size. */
+  #addBlock(): void {
     if (this.#usedBytes > 0) this.#full.push(this.#last);
-    this.#last = new Uint8Array(Math.min(partBytes, Math.max(minBlockBytes, wantedBytes, this.sizeBytes)));
+    this.#last = new Uint8Array(Math.min(partBytes, Math.max(minBlockBytes, this.sizeBytes)));
     this.#usedBytes = 0;
   }
 }
