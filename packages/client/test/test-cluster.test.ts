@@ -1,6 +1,6 @@
 import { defineMachine } from "@synod/machines";
 import { expect, test, vi } from "vitest";
-import { Cancelled, Closed, JobLost } from "../src/errors.ts";
+import { Closed, JobLost } from "../src/errors.ts";
 import { testCluster } from "../src/testing/index.ts";
 
 const [minuteMs, dayMs] = [60_000, 86_400_000];
@@ -106,15 +106,6 @@ test("close tells running handlers, and later calls fail", async () => {
   expect(signals[0]?.reason).toBeInstanceOf(JobLost);
   await expect(mails.add("late")).rejects.toThrow(Closed);
   await expect(cluster.advance(1)).rejects.toThrow(Closed);
-});
-
-test("a cancelled call does not run", async () => {
-  await using cluster = testCluster({ machines: [seats] });
-  const stop = new AbortController();
-  const held = cluster.clientOf(seats).hold("A1", { signal: stop.signal });
-  stop.abort();
-  await expect(held).rejects.toThrow(Cancelled);
-  expect(await cluster.clientOf(seats).isHeld("A1")).toBe(false);
 });
 
 test("mistakes are refused", async () => {

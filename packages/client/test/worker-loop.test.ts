@@ -1,4 +1,4 @@
-import { readPlainData } from "@synod/machines/internal";
+import { readCallName, readPlainData } from "@synod/machines/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
 import { run } from "../src/base/routine.ts";
@@ -22,16 +22,14 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
         const command = new ByteWriter();
         encode(command);
         const reader = new ByteReader(command.view());
-        // The kind of call, the machine and the name of the command come before the input.
         reader.u8("kind");
-        for (const field of ["machine", "name"]) reader.text(field);
+        readCallName(reader);
         sent.push({ report: readPlainData(reader), resolve, reject });
       },
-      submitQuery: (_encode, _decode, resolve) => resolve({ outcome: { answer: true } } as never),
+      submitQuery: (_encode, _decode, resolve) => resolve([2, { answer: true }] as never),
     },
     time: { now: () => clock.nowMs, every: () => () => undefined },
     isClosed: () => false,
-    *requireRunning() {},
     soon: (run) => run(),
     generation,
   };

@@ -2,20 +2,20 @@
 import { describe, expect, test } from "vitest";
 import { queues, type Assignment, type NewJob, type WorkerReport } from "../src/jobs/queues.ts";
 import { schedules } from "../src/jobs/schedules.ts";
-import { oneReplica } from "./one-replica.ts";
+import { oneExecutor } from "./one-executor.ts";
 
 const hourMs = 3_600_000;
 const queue = "mails";
 
 function newQueue() {
-  const replica = oneReplica(queues);
+  const executor = oneExecutor({ ...queues, queries: { ...queues.queries, all: (state: never) => state } });
   const settings = { delayMs: 0, attempts: 1, backoffMs: 0, keepIdMs: 0, maxJobs: 100, maxBytes: 2 ** 22 };
   const nothing = { lease: 0, timeoutMs: hourMs, completed: [], failed: [], released: [], wanted: 0 };
   return {
-    ...replica,
-    add: (id: string, job?: Partial<NewJob>) => replica.command("add", { queue, id, data: "x", ...settings, ...job }),
-    work: (report: Partial<WorkerReport>) => replica.command("work", { queue, ...nothing, ...report }) as Assignment,
-    counts: () => replica.query("counts", queue),
+    ...executor,
+    add: (id: string, job?: Partial<NewJob>) => executor.command("add", { queue, id, data: "x", ...settings, ...job }),
+    work: (report: Partial<WorkerReport>) => executor.command("work", { queue, ...nothing, ...report }) as Assignment,
+    counts: () => executor.query("counts", queue),
   };
 }
 
@@ -67,12 +67,12 @@ describe("a queue", () => {
   });
 
   test("leaves nothing that counts towards the limits of all queues when its jobs are gone", () => {
-    const { add, work, command, timers, state } = newQueue();
+    const { add, work, command, timers, query } = newQueue();
     add("done");
     add("delayed", { delayMs: hourMs });
     work({ lease: work({ wanted: 1 }).lease, completed: ["done"] });
     command("remove", { queue, id: "delayed" });
-    expect([state(), timers()]).toEqual([queues.initial(), 0]);
+    expect([query("all"), timers()]).toEqual([queues.initial(), 0]);
   });
 
   test("gives a worker only as many large jobs as fit into an answer", () => {
@@ -88,10 +88,10 @@ describe("a schedule", () => {
 
   /** Its first run is planned for the time 100. */
   function newSchedule() {
-    const replica = oneReplica(schedules);
-    replica.command("define", { name, rule: "old" });
-    replica.command("plan", { name, rule: "old", at: 0, nextAt: 100 });
-    return replica;
+    const executor = oneExecutor(schedules);
+    executor.command("define", { name, rule: "old" });
+    executor.command("plan", { name, rule: "old", at: 0, nextAt: 100 });
+    return executor;
   }
 
   test.each([

@@ -1,108 +1,96 @@
-/** Tests how often a replica runs the query of a subscriber. */
-import { addressOf } from "@synod/protocol";
-import { newStore } from "@synod/store/internal";
-import type { ByteWriter } from "@synod/wire";
-import { expect, test } from "vitest";
-import { encodeActivate, encodeMachineCommand, encodeMachineQuery, readQueryReply } from "../src/defined/calls.ts";
-import type { SeenAnswer } from "../src/defined/calls.ts";
-import { StoreWithMachines } from "../src/defined/store-with-machines.ts";
-import { defineMachine, encodeBegin, encodeOpen, numberRead, QueryWriter } from "../src/internal.ts";
-import { Replica, ReplyReader, RequestWriter } from "../src/index.ts";
+/** Tests how often an executor runs the query of its subscribers, and when it answers them. */
+import { expect, test, vi } from "vitest";
+import { nothingKnown } from "../src/executor/calls.ts";
+import { defineMachine } from "../src/index.ts";
+import { answersOf, oneExecutor } from "./one-executor.ts";
 
-const client = addressOf("client", 7);
-let runs = 0;
-
-const tallies = defineMachine(import.meta, {
-  name: "tallies",
-  version: 1,
-  initial: () => new Map<string, number>(),
-  commands: { add: (state, name: string) => void state.set(name, (state.get(name) ?? 0) + 1) },
-  queries: { tally: (state, name: string) => ((runs += 1), state.get(name) ?? 0) },
-});
-
-/** @param queryMs the time that each query takes */
-function newReplica(queryMs = 0, isRunning = true) {
-  const replica = new Replica({
-    machine: new StoreWithMachines(newStore(), [tallies]),
-    node: 1,
-    nowMs: () => runs * queryMs,
-  });
-  const answers: ReturnType<typeof readQueryReply>[] = [];
-  let sequence = 0;
-  const respond = (_: unknown, bytes: Uint8Array): void => {
-    const reader = new ReplyReader();
-    if (reader.read(bytes).kind !== "read") return;
-    reader.visit({ reply: (_, reply) => answers.push(readQueryReply(reply)), refused: () => expect.unreachable() });
-  };
-  const command = (write: (command: ByteWriter) => void): void => {
-    const request = new RequestWriter();
-    sequence += 1;
-    request.begin({ client, replyTo: 1, session: 1, sequence, acknowledged: sequence });
-    request.add(write);
-    replica.apply(replica.appliedSlot + 1, request.take(), respond);
-  };
-  replica.apply(1, encodeOpen({ client, replyTo: 1 }, 1), respond);
-  command(encodeBegin);
-  const activate = () => command((writer) => encodeActivate(writer, "tallies", 0, 1));
-  if (isRunning) activate();
-  runs = 0;
-  return {
-    answers,
-    activate,
-    add: (input: string) =>
-      command((writer) => encodeMachineCommand(writer, { machine: "tallies", name: "add", input })),
-    /** Returns the answer, unless the read waits. */
-    ask(input: string, seen?: SeenAnswer, isRepeated = false, number = 1) {
-      const queries = new QueryWriter();
-      queries.begin(1);
-      queries.add((writer) => encodeMachineQuery(writer, { machine: "tallies", name: "tally", input }, seen));
-      const read = queries.take();
-      numberRead(read, number, isRepeated);
-      replica.query(client, read, respond);
-      return answers.pop();
-    },
-  };
+/** @param queryMs the time that each run of the query takes */
+function newTallies(queryMs = 0) {
+  const ran = vi.fn(() => void (executor.clocks.steadyMs += queryMs));
+  const executor = oneExecutor(
+    defineMachine(import.meta, {
+      name: "tallies",
+      version: 1,
+      initial: () => new Map<string, number>(),
+      commands: {
+        add: (state, [name, amount]: [string, number]) => void state.set(name, (state.get(name) ?? 0) + amount),
+      },
+      queries: {
+        tally: (state, name: string) => (ran(), state.get(name) ?? 0),
+        isLate: (_state, dueMs: number, { now }) => now >= dueMs,
+      },
+    }),
+  );
+  const { turn, read, request } = executor;
+  const ask = (name: string, known = nothingKnown, sequence = 1, isRepeated = false) =>
+    answersOf(turn([], [read("tally", name, known, sequence, isRepeated)]))[0];
+  /** Returns the answers to the waiting reads. */
+  const add = (name: string, amount = 1) =>
+    answersOf(turn([request("add", [name, amount])])).map(({ answer }) => answer);
+  return { ...executor, ran, ask, add };
 }
 
+test("equal subscriptions share one run of their query", () => {
+  const { ask, add, ran } = newTallies();
+  for (let sequence = 1; sequence <= 100; sequence++) ask("a", ask("a", nothingKnown, sequence)?.id, sequence);
+  expect(add("a")).toEqual(Array.from({ length: 100 }, () => 1));
+  expect(ran).toHaveBeenCalledTimes(2);
+});
+
 test("the repeated questions of a subscriber run no query until the machine changes", () => {
-  const { ask, add } = newReplica();
-  add("a");
+  const { ask, add, ran } = newTallies();
   const [a, b] = [ask("a"), ask("b")];
-  const poll = () => [ask("a", a, true)?.outcome, ask("b", b, true)?.outcome];
-  poll();
-  runs = 0;
-  expect([poll(), runs]).toEqual([[undefined, undefined], 0]);
-  expect(ask("b", a, true)?.outcome).toEqual({ answer: 0 });
+  const poll = () => [ask("a", a?.id, 1, true)?.answer, ask("b", b?.id, 2, true)?.answer];
+  ran.mockClear();
+  expect(poll()).toEqual([undefined, undefined]);
+  expect(ran).not.toHaveBeenCalled();
   add("b");
-  expect(poll()).toEqual([undefined, { answer: 1 }]);
+  expect(poll()).toEqual([undefined, 1]);
   // Another subscriber of the same query still lacks the change.
-  expect(poll()).toEqual([undefined, { answer: 1 }]);
+  expect(poll()).toEqual([undefined, 1]);
+});
+
+test("a subscriber gets a change that came between its reads, also from the next executor", () => {
+  const { ask, add, restart } = newTallies();
+  const first = ask("a");
+  add("a");
+  const second = ask("a", first?.id);
+  add("a");
+  restart();
+  expect([second?.answer, ask("a", second?.id)?.answer]).toEqual([1, 2]);
+});
+
+test("a change that leaves the answer as it is wakes nobody", () => {
+  const { ask, add } = newTallies();
+  expect(ask("a", ask("a")?.id)).toBeUndefined();
+  expect([add("b"), add("a", 0), add("a")]).toEqual([[], [], [1]]);
 });
 
 test("a read whose subscriber has gone stops running", () => {
-  const { ask, add, answers } = newReplica();
-  expect(ask("a", ask("a"))).toBeUndefined();
-  for (let count = 0; count < 100; count++) add("b");
-  expect(answers.map(({ outcome }) => outcome)).toEqual([undefined]);
-  expect(runs).toBeLessThan(20);
+  const { ask, add, ran, setTime } = newTallies();
+  ask("a", ask("a")?.id);
+  setTime(60_000);
+  ran.mockClear();
+  add("a");
+  expect(ran).not.toHaveBeenCalled();
 });
 
-test("a write that wakes many slow subscribers runs only some queries, and the others get the change when they ask again", () => {
-  const { ask, add, answers } = newReplica(15);
-  const first = ask("a");
-  for (let number = 1; number <= 5; number++) ask("a", first, false, number);
-  add("a");
-  const woken = answers.splice(0);
-  const changed = { answer: 1 };
-  expect(woken.map(({ outcome }) => outcome)).toEqual([changed, changed, undefined, undefined, undefined]);
-  expect(ask("a", woken.at(-1))?.outcome).toEqual(changed);
+test("slow subscriptions leave most of the time to commands, and still get the last change", () => {
+  const { ask, add, ran, turn, clocks } = newTallies(15);
+  ask("a", ask("a")?.id);
+  add("b");
+  ran.mockClear();
+  expect([add("b"), add("a"), ran.mock.calls]).toEqual([[], [], []]);
+  expect(turn().wakeInMs).toBe(45);
+  clocks.steadyMs += 45;
+  expect(answersOf(turn())).toMatchObject([{ answer: 1 }]);
 });
 
-test("a subscriber waits at a replica that has not begun to run the machine yet", () => {
-  const seen = newReplica().ask("a");
-  const { ask, activate, add, answers } = newReplica(0, false);
-  expect(ask("a", seen)).toBeUndefined();
-  activate();
-  add("a");
-  expect(answers.map(({ outcome }) => outcome)).toEqual([{ answer: 1 }]);
+test("a subscription to a query that reads the time changes without a command", () => {
+  const { turn, read, clocks } = newTallies();
+  const [first] = answersOf(turn([], [read("isLate", 100, nothingKnown)]));
+  const { answers, wakeInMs } = turn([], [read("isLate", 100, first?.id)]);
+  expect([first?.answer, answers, wakeInMs]).toEqual([false, [], 250]);
+  clocks.wallMs = clocks.steadyMs = wakeInMs;
+  expect(answersOf(turn())).toMatchObject([{ answer: true }]);
 });

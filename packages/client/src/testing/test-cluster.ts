@@ -1,5 +1,12 @@
 /** Machines, queues and schedules for unit tests: the real executor and clients in the test's thread, with a clock that it advances. */
-import { faultOfNames, isDefinitions, jobLimits, requireWhole, type MachineDefinition } from "@synod/machines/internal";
+import {
+  faultOfNames,
+  isDefinitions,
+  jobLimits,
+  requireWhole,
+  TestNode,
+  type MachineDefinition,
+} from "@synod/machines/internal";
 import { setImmediate } from "node:timers";
 import type { CallOptions } from "../base/admission.ts";
 import { requireKnown } from "../base/known-options.ts";
@@ -9,7 +16,6 @@ import type { Queue, QueueOptions } from "../jobs/queue.ts";
 import type { Schedule, ScheduledRun, ScheduleOptions } from "../jobs/schedule.ts";
 import { MachineClients } from "../machines/machine-clients.ts";
 import type { ClientOf } from "../machines/types.ts";
-import { TestNode } from "./test-node.ts";
 import { TestSession } from "./test-session.ts";
 import { TestTime } from "./test-time.ts";
 
@@ -61,7 +67,7 @@ export class TestCluster implements AsyncDisposable {
     requireWhole("quotaBytes", quotaBytes, 1, Number.MAX_SAFE_INTEGER);
     this.#code = checked(machines);
     this.#time = new TestTime(now);
-    this.#node = new TestNode(machines, this.#time.now, quotaBytes);
+    this.#node = new TestNode(machines, { wallClock: this.#time.now, nowMs: this.#time.now }, quotaBytes);
     this.#session = new TestSession(this.#node, () => this.#wake());
     const [isClosed, allow] = [(): boolean => this.#isClosed, (): void => undefined];
     const connection = {

@@ -1,11 +1,10 @@
 /** Stands in for a session. Nothing is lost on the way to a `TestNode`, so it repeats nothing, and no deadline passes. */
 import { addressRequest, numberRead, QueryWriter, ReplyReader, RequestWriter } from "@synod/machines/internal";
-import { readQueryReply } from "@synod/machines/internal";
+import { readQueryReply, type TestNode, type TestTurn } from "@synod/machines/internal";
 import { addressOf } from "@synod/protocol";
 import { Closed } from "../errors.ts";
 import { Intake, type Batch } from "../session/intake.ts";
 import type { Session } from "../session/session.ts";
-import type { TestNode, TestTurn } from "./test-node.ts";
 
 const client = addressOf("client", 1);
 

@@ -1,7 +1,12 @@
-/** An executor that is always in charge, in the caller's thread. Each of its batches is chosen at once. */
-import { encodeClaim, encodePart, Executor, Journals } from "@synod/machines/internal";
-import type { MachineDefinition, Need, Turn, TurnResult } from "@synod/machines/internal";
+/** For unit tests: an executor that is always in charge, in the caller's thread. Each of its batches is chosen at once. */
 import { ByteReader, ByteWriter } from "@synod/wire";
+import type { MachineDefinition } from "../defined/definition.ts";
+import { encodeClaim, encodePart, Journals } from "../journal/journals.ts";
+import type { Need } from "./calls.ts";
+import { Executor } from "./executor.ts";
+import type { ExecutorHost, Turn, TurnResult } from "./turn.ts";
+
+type Clocks = Pick<ExecutorHost, "wallClock" | "nowMs">;
 
 export interface TestTurn extends TurnResult {
   /** One for each request that it has taken. */
@@ -9,16 +14,16 @@ export interface TestTurn extends TurnResult {
 }
 
 export class TestNode {
-  readonly #journals = new Journals();
-  readonly #now: () => number;
+  readonly journals = new Journals();
+  readonly #clocks: Clocks;
   readonly #quotaBytes: number;
   #executor: Executor;
   #isFresh = true;
   /** There is no other node that could have this code. */
   readonly #unmet: Need[] = [];
 
-  constructor(machines: readonly MachineDefinition[], now: () => number, quotaBytes: number) {
-    this.#now = now;
+  constructor(machines: readonly MachineDefinition[], clocks: Clocks, quotaBytes: number) {
+    this.#clocks = clocks;
     this.#quotaBytes = quotaBytes;
     this.#executor = this.#takeCharge(machines);
   }
@@ -29,7 +34,7 @@ export class TestNode {
   }
 
   turn({ requests, reads }: Pick<Turn, "requests" | "reads">): TestTurn {
-    const [journals, isFresh] = [this.#journals, this.#isFresh];
+    const [journals, isFresh] = [this.journals, this.#isFresh];
     const { epoch } = journals;
     const feed = { isFresh, feed: isFresh ? journals.items : [], isFed: true };
     const terms = { epoch, quotaBytes: this.#quotaBytes, unmet: this.#unmet, aborts: [] };
@@ -44,14 +49,18 @@ export class TestNode {
   }
 
   #takeCharge(machines: readonly MachineDefinition[]): Executor {
-    this.#apply((command) => encodeClaim(command, this.#journals.epoch, 1));
-    const clocks = { wallClock: this.#now, nowMs: this.#now };
-    return new Executor(machines, { ...clocks, random: Math.random, heapBytes: Infinity, enter: () => undefined });
+    this.#apply((command) => encodeClaim(command, this.journals.epoch, 1));
+    return new Executor(machines, {
+      ...this.#clocks,
+      random: Math.random,
+      heapBytes: Infinity,
+      enter: () => undefined,
+    });
   }
 
   #apply(write: (command: ByteWriter) => void): void {
     const command = new ByteWriter();
     write(command);
-    this.#journals.apply(new ByteReader(command.view()));
+    this.journals.apply(new ByteReader(command.view()));
   }
 }
