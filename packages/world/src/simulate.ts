@@ -2,7 +2,7 @@
  * The protocols that run in the world, and one run of any of them.
  */
 import { checkOptions, type RunOptions } from "./run/options.ts";
-import { withJobs } from "./jobs/job-cast.ts";
+import { newHostedProtocol } from "./machines/drawn.ts";
 import { newBasicProtocol } from "./protocols/basic/basic.ts";
 import { newByzantineProtocol } from "./protocols/byzantine/byzantine.ts";
 import { newDerechoProtocol } from "./protocols/derecho/derecho.ts";
@@ -10,7 +10,6 @@ import { newFastByzantineProtocol } from "./protocols/fast-byzantine/fast-byzant
 import { newFastProtocol } from "./protocols/fast/fast.ts";
 import { newGeneralizedProtocol } from "./protocols/generalized/generalized.ts";
 import { newCheapProtocol } from "./protocols/cheap/cheap.ts";
-import { newMultiProtocol } from "./protocols/multi/multi.ts";
 import { newPaxosCommitProtocol } from "./protocols/commit/paxos-commit.ts";
 import { newPrimaryBackupProtocol } from "./protocols/commit/primary-backup.ts";
 import { newThreePhaseProtocol } from "./protocols/commit/three-phase.ts";
@@ -37,7 +36,7 @@ export function simulationOf<Message extends { readonly kind: string }, Entry ex
 /** Every protocol has one line here. */
 export const simulations: readonly Simulation[] = [
   simulationOf(newBasicProtocol()),
-  simulationOf(withJobs(newMultiProtocol())),
+  simulationOf(newHostedProtocol()),
   simulationOf(newFastProtocol()),
   simulationOf(newByzantineProtocol()),
   simulationOf(newFastByzantineProtocol()),

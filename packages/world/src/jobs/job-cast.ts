@@ -1,10 +1,12 @@
 /** Runs of Multi-Paxos whose clients use what needs the time in the log: a queue, a schedule, and keys with a deadline. */
-import { builtInMachines, newStore, type MachineDefinition } from "@synod/machines/internal";
+import { newStore, type MachineDefinition } from "@synod/machines/internal";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
+import { Aborts } from "../machines/aborts.ts";
+import { Model } from "../machines/model.ts";
 import { Executions } from "../machines/executions.ts";
-import { hostingCast, type HostingCast } from "../machines/hosting.ts";
+import { hostingCast, type HostingCast, type HostingParts } from "../machines/hosting.ts";
 import type { Setting } from "../protocol.ts";
-import { accessOf, type MultiProtocol } from "../protocols/multi/multi.ts";
+import { accessOf } from "../protocols/multi/multi.ts";
 import { DeadlinePerson } from "./deadline-person.ts";
 import { Instance } from "./instance.ts";
 import type { JobPersonOptions } from "./job-person.ts";
@@ -12,40 +14,32 @@ import { Producer } from "./producer.ts";
 import { QueueChecker } from "./queue-checker.ts";
 import { ScheduleChecker } from "./schedule-checker.ts";
 
-/** The probability that a run has these clients, if nothing else was drawn or asked for that they would replace. */
-const chance = 0.2;
 /** The clocks of two nodes differ by at most this. Workers are told of a loss in time only if clocks are roughly right. */
 const skewMs = 10;
 const startMs = Date.UTC(2030, 0, 1);
 
-/** Gives some runs of the protocol to queues and schedules. The other runs stay as they are. */
-export function withJobs(protocol: MultiProtocol): MultiProtocol {
-  return {
-    ...protocol,
-    cast(setting) {
-      const { machine, workload, locksAndWatches, leasesAndTransactions, earlierStore } = setting;
-      const isFree = [machine, workload, locksAndWatches, leasesAndTransactions, earlierStore].every(
-        (each) => each === undefined,
-      );
-      const isPlain = !setting.membersChange && !setting.isMild && !setting.longValues;
-      return isFree && isPlain && setting.randomness.stream("jobs").chance(chance)
-        ? jobCast(setting)
-        : protocol.cast(setting);
-    },
-  };
-}
-
-/** @param machines the real ones, unless a test plants a mistake in them */
-export function jobCast(setting: Setting, machines: readonly MachineDefinition[] = builtInMachines): HostingCast {
+/**
+ * @param machines replace the built-in ones, if a test plants a mistake in them
+ * @param parts parts that replace the real ones
+ */
+export function jobCast(
+  setting: Setting,
+  machines: readonly MachineDefinition[] = [],
+  parts: Partial<HostingParts> = {},
+): HostingCast {
   const { report } = setting;
   const randomness = setting.randomness.stream("job-cast");
   const now = (): number => startMs + setting.now() / microsecondsPerMillisecond;
   let watched: JobPersonOptions["watched"] = (session) => session;
+  // A queue cannot do without its timers.
+  const aborts = new Aborts(setting, () => false);
   const cast = hostingCast(
     { ...setting, machine: newStore },
     {
+      ...parts,
+      abortOf: aborts.draw,
       clocks: { of: (node) => now() + ((node * 7) % skewMs) - skewMs / 2 },
-      executions: new Executions({ chosen: () => undefined }, report, setting.reached),
+      executions: new Executions(new Model(report, setting.reached, aborts), report, setting.reached),
       // As on real nodes that run only the built-in machines.
       comparisonMs: 10_000,
       codeOf: () => machines,
@@ -67,7 +61,9 @@ export function jobCast(setting: Setting, machines: readonly MachineDefinition[]
     newPerson(surroundings) {
       const options = { ...shared, surroundings, askReplica: surroundings.send };
       if (++made === 3) return new DeadlinePerson({ ...options, report, skewMs });
-      return made === 2 ? (producer = new Producer(options)) : new Instance({ ...options, schedule, everyMs, report });
+      return made === 2
+        ? (producer = new Producer(options))
+        : aborts.endingWith(new Instance({ ...options, schedule, everyMs, report }));
     },
     finalCheck(history) {
       cast.finalCheck(history);

@@ -17,7 +17,7 @@ export class Producer extends JobPerson {
   #hasBegun = false;
   #added = 0;
   #unanswered = 0;
-  /** Calls fail until the machine has begun. */
+  /** Calls fail if their session expires. */
   #failed = 0;
 
   constructor(options: JobPersonOptions) {

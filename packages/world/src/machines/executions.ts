@@ -2,7 +2,15 @@
  * Finds out which runs of users' code the log has chosen, and in which order. A state of the machines has the number of the batches
  * that lead to it. It checks that an epoch has one executor, and that no answer leaves before its state is chosen.
  */
-import { readCount, readReply, ReplyReader, stepKind, type Item, type Roots } from "@synod/machines/internal";
+import {
+  readCount,
+  readReply,
+  ReplyReader,
+  stepKind,
+  type Item,
+  type Roots,
+  type Step,
+} from "@synod/machines/internal";
 import { ByteReader, crc32c } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";
@@ -21,13 +29,11 @@ export interface AnsweredCall {
 }
 
 export interface ChosenBatch {
-  readonly number: number;
   readonly slot: number;
   readonly items: readonly Item[];
   readonly runs: readonly CodeRun[];
   /** The commands of clients, and the run of each. One that was refused or aborted may have none. */
-  readonly calls: readonly (AnsweredCall & { readonly run: CodeRun | undefined })[];
-  readonly aborts: TakenTurn["turn"]["aborts"];
+  readonly calls: readonly (AnsweredCall & { readonly step: Step; readonly run: CodeRun | undefined })[];
 }
 
 export interface Judge {
@@ -104,13 +110,18 @@ export class Executions {
     const requests = requestsOf(taken, items);
     const calls = requests.flatMap(({ session, sequence, commands, replies }) =>
       commands.map((call, index) => {
-        const step = String([stepKind.command, session * 2 ** 20 + sequence, index]);
-        return { bytes: call, reply: replies[index], run: taken.runs.find((run) => String(run.step) === step) };
+        const step: Step = [stepKind.command, session * 2 ** 20 + sequence, index];
+        return {
+          bytes: call,
+          reply: replies[index],
+          step,
+          run: taken.runs.find((run) => String(run.step) === String(step)),
+        };
       }),
     );
     for (const call of calls) this.#gave(number, call);
     if (items.some(({ kind }) => kind === "rebased")) this.#reached.count("bases-rewritten");
-    this.#judge.chosen({ number, slot, items, runs: taken.runs, calls, aborts: taken.turn.aborts });
+    this.#judge.chosen({ slot, items, runs: taken.runs, calls });
     load(items, this.machines);
     return requests;
   };

@@ -13,7 +13,7 @@ export function showData(value: unknown): string {
 }
 
 /**
- * Describes the first place at which two values differ, such as `state.count is 1 in one and 2 in the other`. Undefined
+ * Describes the first place at which two values differ, such as `state.count is 1, and 2 in the model`. Undefined
  * if it finds none.
  */
 export function showDifference(path: string, one: unknown, other: unknown, depth = 0): string | undefined {
@@ -25,7 +25,7 @@ export function showDifference(path: string, one: unknown, other: unknown, depth
     }
   }
   const [first, second] = [showData(one), showData(other)];
-  return first === second ? undefined : `${path} is ${first} in one run and ${second} in another`;
+  return first === second ? undefined : `${path} is ${first}, and ${second} in the model`;
 }
 
 /** The parts of a value, by the code that reaches them; undefined for a value that is shown as a whole. */

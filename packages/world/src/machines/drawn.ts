@@ -1,0 +1,24 @@
+/** Gives some runs of Multi-Paxos to executors: to queues and schedules, or to machines. The other runs stay as they are. */
+import { jobCast } from "../jobs/job-cast.ts";
+import { newMultiProtocol, type MultiProtocol } from "../protocols/multi/multi.ts";
+import type { HostingParts } from "./hosting.ts";
+import { machineCast } from "./machine-cast.ts";
+
+/** The probability of each kind, if nothing else was drawn or asked for that its clients would replace. */
+const chance = 0.2;
+
+/** @param parts parts that replace the real ones */
+export function newHostedProtocol(parts: Partial<HostingParts> = {}): MultiProtocol {
+  const protocol = newMultiProtocol();
+  return {
+    ...protocol,
+    cast(setting) {
+      const { machine, workload, locksAndWatches, leasesAndTransactions, earlierStore, randomness } = setting;
+      const asked = [machine, workload, locksAndWatches, leasesAndTransactions, earlierStore];
+      if (asked.some((each) => each !== undefined) || setting.isMild || setting.longValues)
+        return protocol.cast(setting);
+      if (!setting.membersChange && randomness.stream("jobs").chance(chance)) return jobCast(setting, [], parts);
+      return randomness.stream("executors").chance(chance) ? machineCast(setting, parts) : protocol.cast(setting);
+    },
+  };
+}

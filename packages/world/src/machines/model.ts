@@ -1,0 +1,190 @@
+/**
+ * Judges executors by a model that runs the same calls on plain objects, in the order in which they were chosen. It takes the time
+ * and the random numbers of each call from the run that was chosen. Answers, timers and the journals must equal its own.
+ */
+import {
+  messageOf,
+  readCallName,
+  readOutcome,
+  readPlainData,
+  readyQuery,
+  stepKind,
+  utf8,
+} from "@synod/machines/internal";
+import { writePlainData, type CallName } from "@synod/machines/internal";
+import { ByteReader, ByteWriter, crc32c } from "@synod/wire";
+import type { Tally } from "../base/tally.ts";
+import type { Report } from "../base/violation.ts";
+import { sameValue } from "../check/values.ts";
+import type { Aborts } from "./aborts.ts";
+import type { AnsweredCall, ChosenBatch, Judge } from "./executions.ts";
+import { withGlobals } from "./globals.ts";
+import { itemsOf, load } from "./loaded.ts";
+import { begun, commanded, queried, withoutTimer, type PlainMachines } from "./plain-machines.ts";
+import { showCall, showDifference } from "./show.ts";
+import type { CodeRun } from "./simulated-executor.ts";
+
+/** An answer, or the message of an error. */
+type Outcome = { readonly answer: unknown } | { readonly error: string };
+
+export class Model implements Judge {
+  readonly #report: Report;
+  readonly #reached: Tally;
+  readonly #aborts: Pick<Aborts, "has">;
+  #machines: PlainMachines = new Map();
+  /** The machines after each number of batches. */
+  readonly #states: PlainMachines[] = [this.#machines];
+  /** The time of the last command. */
+  #now = 0;
+  /** The timer that has just failed, as its machine and id. */
+  #failedTimer = "";
+  /** The outcomes that subscribers have got, by their ids. */
+  readonly #known = new Map<number, Outcome>();
+
+  constructor(report: Report, reached: Tally, aborts: Pick<Aborts, "has">) {
+    this.#report = report;
+    this.#reached = reached;
+    this.#aborts = aborts;
+  }
+
+  chosen({ runs, calls }: ChosenBatch): void {
+    for (const run of runs) {
+      const [now, draws] = [run.call?.now ?? this.#now, [...run.draws]];
+      if (now < this.#now) this.#report("timers", `the time of commands goes back by ${this.#now - now} ms`);
+      this.#now = now;
+      const next = (): number => draws.shift() ?? NaN;
+      withGlobals({ now: next, random: next }, () =>
+        this.#run(
+          run,
+          calls.find((call) => call.run === run),
+        ),
+      );
+    }
+    for (const { bytes, reply, run, step } of calls) {
+      if (reply !== undefined && run === undefined && !this.#aborts.has(step))
+        this.#report("model", `the command ${readCall(new ByteReader(bytes, 1)).shown} has an answer, but has not run`);
+    }
+    this.#states.push(this.#machines);
+  }
+
+  answered(state: number, { bytes, reply }: AnsweredCall): void {
+    if (reply === undefined) return;
+    const [query, answer] = [new ByteReader(bytes, 1), new ByteReader(reply)];
+    query.integer("known answer");
+    const [call, id, machines] = [readCall(query), answer.integer("id"), this.#states[state] ?? new Map()];
+    if (call.name === readyQuery) return;
+    const outcome = answer.remaining === 0 ? this.#known.get(id) : outcomeIn(answer);
+    if (outcome !== undefined) this.#known.set(id, outcome);
+    this.#requireVersion(machines, call);
+    this.#compare(
+      `the query ${call.shown}`,
+      outcome,
+      outcomeOf(() => queried(machines, { ...call, now: Infinity })),
+    );
+  }
+
+  holds(state: number, node: number, items: readonly Uint8Array[]): void {
+    const expected = new Map(Array.from(this.#states[state] ?? [], ([name, { roots }]) => [name, roots]));
+    this.#compare(`the journals of node ${node} after batch ${state}`, load(itemsOf(items)), expected);
+  }
+
+  /** What a query gives after all chosen batches. */
+  answerTo(machine: string, name: string): unknown {
+    return this.#machines.has(machine)
+      ? queried(this.#machines, { machine, name, input: undefined, now: Infinity })
+      : undefined;
+  }
+
+  #run({ step, code, call }: CodeRun, asked: AnsweredCall | undefined): void {
+    if (step === undefined) return this.#bury(Object(call?.input), code?.name ?? "");
+    if (step[0] === stepKind.command) return asked && this.#command(asked);
+    if (code === undefined) return this.#report("model", "a timer is of no known machine");
+    if (step[0] === stepKind.timer) return this.#timer(code.name, step[2]);
+    this.#reached.count(this.#machines.has(code.name) ? "machine-migrate" : "machine-initial");
+    this.#machines = begun(this.#machines, code);
+  }
+
+  #command({ bytes, reply }: AnsweredCall): void {
+    if (reply === undefined) return;
+    const call = readCall(new ByteReader(bytes, 1));
+    this.#reached.count("machine-command");
+    this.#requireVersion(this.#machines, call);
+    const expected = outcomeOf(() => this.#change(this.#machines, call));
+    this.#compare(`the command ${call.shown}`, outcomeIn(new ByteReader(reply)), expected);
+  }
+
+  #timer(machine: string, id: number): void {
+    const timer = this.#dueTimer(machine, id);
+    if (timer === undefined) return;
+    const call = { machine, name: timer.command, input: timer.input };
+    const outcome = outcomeOf(() => this.#change(withoutTimer(this.#machines, machine, id), call));
+    this.#failedTimer = "error" in outcome ? `${machine} ${id}` : "";
+    this.#reached.count("machine-timer");
+  }
+
+  /** A timer becomes a dead letter of the queues. */
+  #bury(letter: { readonly machine: string; readonly id: string }, queues: string): void {
+    const [machine, id] = [letter.machine, Number(letter.id)];
+    if (this.#dueTimer(machine, id) === undefined) return;
+    if (this.#failedTimer !== `${machine} ${id}` && !this.#aborts.has([stepKind.timer, crc32c(utf8(machine)), id]))
+      this.#report("timers", `timer ${id} of ${machine} becomes a dead letter, but has not failed`);
+    this.#change(withoutTimer(this.#machines, machine, id), { machine: queues, name: "buryTimer", input: letter });
+    this.#reached.count("machine-timers-dead");
+  }
+
+  #dueTimer(machine: string, id: number): { readonly command: string; readonly input: unknown } | undefined {
+    const timer = this.#machines.get(machine)?.roots[1].byId.get(id);
+    if (timer === undefined)
+      this.#report("once", `timer ${id} of ${machine} runs, but has run before or was cancelled`);
+    else if (this.#now < timer.at)
+      this.#report("timers", `timer ${id} of ${machine} runs ${timer.at - this.#now} ms early`);
+    return timer;
+  }
+
+  #change(
+    before: PlainMachines,
+    call: { readonly machine: string; readonly name: string; readonly input: unknown },
+  ): unknown {
+    const { machines, answer } = commanded(before, { ...call, now: this.#now });
+    this.#machines = machines;
+    return answer;
+  }
+
+  #requireVersion(machines: PlainMachines, { machine, name, version }: CallName): void {
+    const present = machines.get(machine)?.code.version ?? 0;
+    if (present < version)
+      this.#report("model", `version ${present} of ${machine} runs a call of ${name} from version ${version}`);
+  }
+
+  /** The bytes also show the order of keys, and which objects are shared. */
+  #compare(what: string, found: unknown, expected: unknown): void {
+    if (sameValue(bytesOf(found), bytesOf(expected))) return;
+    const difference =
+      showDifference("it", found, expected) ?? "the order of keys differs, or which objects are shared";
+    this.#report("model", `${what}: ${difference}`);
+  }
+}
+
+function readCall(reader: ByteReader): CallName & { readonly input: unknown; readonly shown: string } {
+  const [name, input] = [readCallName(reader), readPlainData(reader)];
+  return { ...name, input, shown: showCall(name.name, input) };
+}
+
+function outcomeIn(reply: ByteReader): Outcome {
+  const outcome = readOutcome(reply);
+  return "error" in outcome ? { error: outcome.error.message } : outcome;
+}
+
+function outcomeOf(call: () => unknown): Outcome {
+  try {
+    return { answer: call() };
+  } catch (failure) {
+    return { error: messageOf(failure) };
+  }
+}
+
+function bytesOf(value: unknown): Uint8Array {
+  const bytes = new ByteWriter();
+  writePlainData(bytes, value);
+  return bytes.view();
+}

@@ -1,0 +1,95 @@
+/** Machines on plain objects, without drafts, records or journals. A command changes copies, which replace the originals if it returns. */
+import {
+  newJob,
+  queues,
+  type CommandContext,
+  type MachineDefinition,
+  type NewJobOptions,
+} from "@synod/machines/internal";
+import type { Roots } from "@synod/machines/internal";
+
+export interface PlainMachine {
+  readonly code: MachineDefinition;
+  readonly roots: Roots;
+}
+
+/** Machines by name. They are never changed, so a model can keep all earlier ones. */
+export type PlainMachines = ReadonlyMap<string, PlainMachine>;
+
+export interface PlainCall {
+  readonly machine: string;
+  readonly name: string;
+  readonly input: unknown;
+  readonly now: number;
+}
+
+/** Runs `initial` or `migrate`. */
+export function begun(machines: PlainMachines, code: MachineDefinition): PlainMachines {
+  const old = machines.get(code.name);
+  const [state, timers] = structuredClone(old?.roots) ?? [code.initial(), { last: 0, byId: new Map() }];
+  const migrated = old && code.migrate?.(state as never, old.code.version);
+  return new Map(machines).set(code.name, { code, roots: [Object(migrated ?? state), timers] });
+}
+
+export function withoutTimer(machines: PlainMachines, machine: string, id: number): PlainMachines {
+  const { code, roots } = machineOf(machines, machine);
+  const byId = new Map(roots[1].byId);
+  byId.delete(id);
+  return new Map(machines).set(machine, { code, roots: [roots[0], { ...roots[1], byId }] });
+}
+
+/** Throws what the query throws. */
+export function queried(machines: PlainMachines, { machine, name, input, now }: PlainCall): unknown {
+  const { code, roots } = machineOf(machines, machine);
+  return code.queries[name]?.(roots[0] as never, input as never, { now } as never);
+}
+
+/** Throws what the command throws. It must not call its own machine, and its random numbers are those of `Math.random`. */
+export function commanded(
+  before: PlainMachines,
+  { machine, name, input, now }: PlainCall,
+): { readonly machines: PlainMachines; readonly answer: unknown } {
+  const { code, roots: old } = machineOf(before, machine);
+  const roots = structuredClone(old);
+  const [state, timers] = roots;
+  let machines = before;
+  const call = (other: MachineDefinition, command: string, value: unknown): unknown => {
+    const inner = commanded(machines, { machine: other.name, name: command, input: structuredClone(value), now });
+    machines = inner.machines;
+    return structuredClone(inner.answer);
+  };
+  const context: Record<keyof CommandContext, unknown> = {
+    now,
+    random: Math.random,
+    after: (delayMs: number) =>
+      byCommand(code, (command, value) => {
+        timers.byId.set(++timers.last, { at: now + Math.max(0, delayMs), command, input: structuredClone(value) });
+        return timers.last;
+      }),
+    cancel: (id: number) => void timers.byId.delete(id),
+    machine: (other: MachineDefinition) => byCommand(other, (command, value) => call(other, command, value)),
+    // The model does not know how ids are made.
+    queue: (queue: string) => ({
+      add: (data: unknown, options: NewJobOptions & { readonly id: string }) => ({
+        id: options.id,
+        isDuplicate: !call(
+          queues,
+          "add",
+          newJob(queue, data, options, () => options.id),
+        ),
+      }),
+    }),
+  };
+  const answer = code.commands[name]?.(state as never, structuredClone(input) as never, context as never);
+  return { machines: new Map(machines).set(machine, { code, roots }), answer };
+}
+
+function byCommand({ commands }: MachineDefinition, call: (name: string, input: unknown) => unknown): object {
+  return Object.fromEntries(Object.keys(commands).map((name) => [name, (input: unknown) => call(name, input)]));
+}
+
+function machineOf(machines: PlainMachines, name: string): PlainMachine {
+  const machine = machines.get(name);
+  if (machine === undefined) throw new Error(`the machine ${name} has not begun`);
+  return machine;
+}
