@@ -34,7 +34,7 @@ export function checkInput(schema: StandardSchema, input: unknown, call: string)
   if (result instanceof Promise) {
     // The caller gets the error below. A rejection must not end the thread.
     result.catch(() => undefined);
-    throw new TypeError(`the schema of ${call} is asynchronous, or has thrown; replicas need its result at once`);
+    throw new TypeError(`the schema of ${call} is asynchronous, or has thrown; a machine needs its result at once`);
   }
   return outputOf(result, call);
 }

@@ -52,8 +52,8 @@ export function describeError(thrown: unknown, errors: ErrorClasses): unknown {
   for (let each: unknown = thrown; each !== null && type === undefined; each = Object.getPrototypeOf(each)) {
     type = classes.find(([, { prototype }]) => prototype === each)?.[0];
   }
-  // The user's module may have another copy of Synod's classes than the executor.
-  type ??= Object.keys(refusals).find((name) => name === Object(thrown)._tag);
+  // A command may throw this class itself, and its module may have another copy of it than the executor.
+  if (Object(thrown)._tag === "InvalidInput" && Array.isArray(Object(thrown).issues)) type ??= "InvalidInput";
   const isExpected = type !== undefined && (Object.hasOwn(errors, type) || Object.hasOwn(refusals, type));
   const frames = isExpected ? undefined : /^ +at [^]*/m.exec(String(thrown.stack))?.[0].slice(0, maxFramesLength);
   const fields = Object.fromEntries(Object.entries(thrown).filter(([key, value]) => key !== "stack" && isPlain(value)));
