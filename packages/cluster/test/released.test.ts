@@ -9,6 +9,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { Cluster } from "../src/index.ts";
 import { account } from "./auctions.ts";
 import { importers, seatsWithReport } from "./reported-imports.ts";
+import { editedSeats } from "./edited-seats.ts";
 import { newFolder } from "./folders.ts";
 import { patient } from "./load.ts";
 import { seats, SoldOut } from "./released-machines.ts";
@@ -178,4 +179,13 @@ test("the replicas' thread imports the machines only at the first start, even if
     await cluster.close();
     expect(threads.includes(learner?.report?.thread)).toBe(isImported);
   }
+});
+
+test("code that was edited together with the upgrade is refused, and does not change the past", async () => {
+  const data = newFolder();
+  cpSync(join(released, "format-4-with-timers"), data, { recursive: true });
+  const options = { data, placement: "cluster", onNotice: () => undefined } as const;
+  await expect(Cluster.start({ ...options, machines: [editedSeats] })).rejects.toThrow("replicas run was changed");
+  await using cluster = await Cluster.start({ ...options, machines: [seats] });
+  expect(await cluster.clientOf(seats).expired(undefined, patient)).toContain("gone");
 });
