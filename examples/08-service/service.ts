@@ -7,7 +7,12 @@ export const shop = defineMachine(import.meta, {
   name: "shop",
   version: 1,
   initial: (): string[] => [],
-  commands: { order: (items, item: string) => items.push(item) },
+  commands: {
+    order(items, item: string, { queue }) {
+      queue<number>("parcels").add(items.push(item)); // one atomic step: no order without its parcel
+      return items.length;
+    },
+  },
   queries: { items: (items) => items, count: (items) => items.length },
 });
 
@@ -27,9 +32,7 @@ const reports = await cluster.schedule("report", { everyMs: 1000, ...patiently }
 
 const server = createServer(async ({ url = "/" }, response) => {
   try {
-    const number = await orders.order(url.slice(1), patiently);
-    await parcels.add(number, patiently); // after a crash before this line, the order has no parcel and no answer
-    response.end(String(number));
+    response.end(String(await orders.order(url.slice(1), patiently)));
   } catch (error) {
     response.writeHead(503).end(String(error));
   }
