@@ -111,8 +111,10 @@ export class Dispatcher {
 
   /** The learner has received a message. */
   heard(message: unknown): void {
-    const { kind } = message as { readonly kind: string };
+    const { kind, sequence = 0 } = message as { readonly kind: string; readonly sequence?: number };
     if (kind === "Heartbeat") this.#isRefused = false;
+    // The comparison of replicas also sends requests to the proposers of other nodes.
+    else if (sequence <= firstSequence || sequence > this.#sequence) return;
     else if (kind === "Redirect" || kind === "NoQuorum") this.#isRefused = true;
     else if (kind === "Overloaded") this.#batches?.overloaded();
     else return;
