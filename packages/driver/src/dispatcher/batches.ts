@@ -25,6 +25,10 @@ export class Batches {
   /** How many of these parts are under way. */
   #proposed = 0;
   #lastPart = 0;
+  /** The most parts under way. As in TCP, an overload halves it, and it grows by one for each round without one. */
+  #window = Infinity;
+  /** Whether a part that is under way may have been dropped for lack of room. */
+  #isOverloaded = false;
   #repeatMs = minRepeatMs;
   repeatsAtMs = Infinity;
 
@@ -69,7 +73,10 @@ export class Batches {
     if (count <= 0) return;
     this.#parts.splice(0, count);
     this.#proposed = Math.max(0, this.#proposed - count);
-    [this.#repeatMs, this.repeatsAtMs] = [minRepeatMs, Infinity];
+    this.#window += count / this.#window;
+    this.#repeatMs = minRepeatMs;
+    // The parts before a dropped one are still applied.
+    if (!this.#isOverloaded || this.#proposed === 0) [this.#isOverloaded, this.repeatsAtMs] = [false, Infinity];
     while (this.#batches[0] !== undefined && this.#batches[0].lastPart <= part) {
       for (const then of this.#batches.shift()?.waiting ?? []) then();
     }
@@ -78,12 +85,15 @@ export class Batches {
 
   /** The leader's queue had no room for a part, so the journals will refuse the later ones. */
   overloaded(): void {
-    if (this.#proposed > 0) this.repeatsAtMs = Math.min(this.repeatsAtMs, this.#options.nowMs() + overloadedMs);
+    if (this.#proposed === 0 || this.#isOverloaded) return;
+    [this.#isOverloaded, this.#window] = [true, Math.ceil(this.#proposed / 2)];
+    this.repeatsAtMs = Math.min(this.repeatsAtMs, this.#options.nowMs() + overloadedMs);
   }
 
   repeatIfDue(): void {
     if (this.#options.nowMs() < this.repeatsAtMs) return;
     [this.#proposed, this.#repeatMs, this.repeatsAtMs] = [0, Math.min(2 * this.#repeatMs, maxRepeatMs), Infinity];
+    this.#isOverloaded = false;
     this.#propose();
   }
 
@@ -91,7 +101,7 @@ export class Batches {
     const { from, propose, nowMs } = this.#options;
     let sizeBytes = 0;
     for (const [index, part] of this.#parts.entries()) {
-      if ((sizeBytes += part.bytes.length + 1024) > windowBytes) break;
+      if ((sizeBytes += part.bytes.length + 1024) > windowBytes || index >= this.#window) break;
       if (index < this.#proposed) continue;
       propose(encodeDue(from, [(command) => encodePart(command, part)]));
       this.#proposed += 1;
