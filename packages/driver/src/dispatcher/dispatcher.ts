@@ -56,6 +56,8 @@ const repeatMs = 100;
 const restartMs = 1000;
 /** An executor that is not in charge forgets the machines after this long without a read. */
 const idleMs = 60_000;
+/** Timers follow the wall clock, which may jump ahead of the clock that measures a wait. */
+const maxWaitMs = 1000;
 const maxAborts = 100;
 /** The learner's other requests to its proposer have lower numbers. */
 const firstSequence = 2 ** 40;
@@ -276,7 +278,7 @@ export class Dispatcher {
     if (this.#batches === undefined) answer();
     else this.#batches.whenChosen(answer);
     // It may have taken charge during the turn.
-    this.#wakeAtMs = Math.min(this.#wakeAtMs, nowMs() + wakeInMs);
+    if (wakeInMs < Infinity) this.#wakeAtMs = Math.min(this.#wakeAtMs, nowMs() + Math.min(wakeInMs, maxWaitMs));
     this.#limitBytes = limitBytes;
     if (isFed) this.#aborts = [];
     for (const notice of notices) notify(notice);
