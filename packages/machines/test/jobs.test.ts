@@ -1,6 +1,7 @@
 /** The rules of docs/jobs.md, for the commands that workers and instances send. */
 import { describe, expect, test } from "vitest";
-import { queues, type Assignment, type NewJob, type WorkerReport } from "../src/jobs/queues.ts";
+import type { NewJob } from "../src/jobs/new-job.ts";
+import { queues, type Assignment, type WorkerReport } from "../src/jobs/queues.ts";
 import { schedules } from "../src/jobs/schedules.ts";
 import { oneExecutor } from "./one-executor.ts";
 

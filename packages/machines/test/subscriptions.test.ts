@@ -1,12 +1,12 @@
 /** Tests how often an executor runs the query of its subscribers, and when it answers them. */
-import { expect, test, vi } from "vitest";
+import { expect, test, vi, type Mock } from "vitest";
 import { nothingKnown } from "../src/executor/calls.ts";
 import { defineMachine } from "../src/index.ts";
 import { answersOf, oneExecutor } from "./one-executor.ts";
 
 /** @param queryMs the time that each run of the query takes */
 function newTallies(queryMs = 0) {
-  const ran = vi.fn(() => void (executor.clocks.steadyMs += queryMs));
+  const ran: Mock<() => void> = vi.fn(() => void (executor.clocks.steadyMs += queryMs));
   const executor = oneExecutor(
     defineMachine(import.meta, {
       name: "tallies",

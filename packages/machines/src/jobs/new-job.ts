@@ -1,7 +1,6 @@
 /** A job as a client or a command adds it. */
 import { encodeData } from "./job-data.ts";
 import { jobLimits } from "./limits.ts";
-import type { JobSettings, NewJob } from "./queues.ts";
 
 /** The options of a job. A queue can have its own defaults for them. */
 export interface JobOptions {
@@ -24,6 +23,21 @@ export interface AddedJob {
   readonly id: string;
   /** True if nothing was added, because the queue has this id already. */
   readonly isDuplicate: boolean;
+}
+
+export interface JobSettings {
+  readonly delayMs: number;
+  readonly attempts: number;
+  readonly backoffMs: number;
+  readonly keepIdMs: number;
+  readonly maxJobs: number;
+  readonly maxBytes: number;
+}
+
+export interface NewJob extends JobSettings {
+  readonly queue: string;
+  readonly id: string;
+  readonly data: string;
 }
 
 export const defaultJobSettings: JobSettings = {

@@ -2,25 +2,13 @@
 import { defineMachine, setTimerOf } from "../defined/definition.ts";
 import { decodeData } from "./job-data.ts";
 import { jobLimits, QueueFull, requireText, requireWhole } from "./limits.ts";
+import type { JobSettings, NewJob } from "./new-job.ts";
 import { newQueue, Steps, type Lease, type QueueContext, type Queues } from "./queue-state.ts";
 import type { Stage, StoredJob, StoredQueue } from "./queue-state.ts";
 
 interface JobName {
   readonly queue: string;
   readonly id: string;
-}
-
-export interface JobSettings {
-  readonly delayMs: number;
-  readonly attempts: number;
-  readonly backoffMs: number;
-  readonly keepIdMs: number;
-  readonly maxJobs: number;
-  readonly maxBytes: number;
-}
-
-export interface NewJob extends JobName, JobSettings {
-  readonly data: string;
 }
 
 /** All that a worker has to say, so that it needs one command for many jobs. It also extends the lease. */
