@@ -16,7 +16,18 @@
 import type { PartsReader, RanRequest } from "@synod/replica/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 
-const kinds = [undefined, "base", "writes", "summary", "rebase", "piece", "rebased", "remove", "time", "reply"] as const;
+const kinds = [
+  undefined,
+  "base",
+  "writes",
+  "summary",
+  "rebase",
+  "piece",
+  "rebased",
+  "remove",
+  "time",
+  "reply",
+] as const;
 export type ItemKind = NonNullable<(typeof kinds)[number]>;
 
 export interface Item {
