@@ -110,7 +110,8 @@ export class Machines {
     const lacking = this.prepare(need);
     const running = this.find(need);
     if (running !== undefined) return running;
-    const advice = "no running node has its code; add it to the option machines of all nodes";
+    const advice =
+      "no running node has its code; add it to the option machines of all nodes, or see their logs for a failed initial or migrate";
     const { machine, version } = lacking ?? need;
     throw new RefusalError(
       `version ${version} of the machine ${machine} cannot run: ${this.#failures.get(machine) ?? advice}`,
