@@ -89,9 +89,10 @@ test("a rolling deploy fails no call, and no call is run by older code", { timeo
   const leaderships = async (): Promise<number> =>
     (await cluster.status()).roles.reduce((sum, { report }) => sum + Number(report?.status["leaderships"] ?? 0), 0);
   const before = await leaderships();
-  await goOn(100);
+  await goOn(50);
   // On a busy machine, there may be an election.
   expect((await leaderships()) - before).toBeLessThanOrEqual(4);
+  await Promise.any([0, 1].map(async (peer) => running.get(peer)?.noticed(/migrate failed: a typo/)));
   await deploy("extended", [0]);
   await Promise.all([0, 1, 2].map(stop));
 
@@ -100,5 +101,7 @@ test("a rolling deploy fails no call, and no call is run by older code", { timeo
   const numbers = linesOf(false).map((line) => Number(/^sold (\d+)/.exec(line)?.[1]));
   expect(linesOf(false).filter((line) => !line.startsWith("sold"))).toEqual([]);
   expect(numbers.toSorted((one, other) => one - other)).toEqual(numbers.map((_, index) => index + 1));
-  expect(linesOf(true).filter((line) => !/^failed: .*version 3 of the machine shop .*a typo/.test(line))).toEqual([]);
+  expect(
+    linesOf(true).filter((line) => !/^failed: .*version 3 of the machine shop cannot run: .*migrate/.test(line)),
+  ).toEqual([]);
 });

@@ -62,6 +62,7 @@ test.each<[what: string, allowed: string, message: ClientMessage]>([
   ["a change of members", "administer", { kind: "Reconfigure" }],
   ["a change of the leader", "administer", { kind: "Transfer" }],
   ["a new quota", "administer", requestOf((command) => encodeSetQuota(command, 1, true))],
+  ["the removal of a machine", "administer", requestOf((command) => encodeRemoval(command, "counter"))],
   ["a read of the accounts", "administer", { kind: "Read", query: queryOf(accounts) }],
   ["a read of the accounts through the log", "administer", inLog(accounts)],
   ["a command for the revoked keys", "administer", recordCommand(revokedKeys.name)],
@@ -89,9 +90,4 @@ test("a node shows its certificate only to an administrator, and without a key t
   });
   const refusal = { refused: expect.stringContaining("`administer`") };
   expect(answers).toMatchObject([refusal, refusal, { answer: { certificate, authority: certificate } }]);
-});
-
-test("only a client that may administer removes a machine", () => {
-  const removal = requestOf((command) => encodeRemoval(command, "shop"));
-  expect((["write", "administer"] as const).map((may) => maySend(may, removal, "kv/1"))).toEqual([false, true]);
 });
