@@ -27,8 +27,10 @@ const apart = ["piscina", "etcd3", "@aws-sdk/client-s3"];
 // A module whose name ends with `worker` or `-thread` counts as the script of a thread, and gets its own copy of each library.
 const starts = [
   "command/dist/main.js",
-  ...["test-tools/dist/bench/bank.js", "test-tools/dist/bench/goals/measured-program.js"],
+  "test-tools/dist/bench/goals/measured-program.js",
   ...filesIn("dist", "*/dist/**/{worker,*-worker,*-thread}.js"),
+  // An executor imports this machine. It comes last, because other scripts contain it.
+  "test-tools/dist/bench/bank.js",
 ];
 const made = new Set(filesIn(".", "dist/*/bin/*.js").map((path) => join(root, path)));
 const make = async (folder: string, files: readonly string[], others: readonly string[]): Promise<void> => {
