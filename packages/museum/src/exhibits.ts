@@ -9,6 +9,7 @@ import { clientExhibits } from "./clients/clients.ts";
 import { commitExhibits } from "./protocols/commit.ts";
 import { derechoExhibits } from "./protocols/derecho.ts";
 import { electionExhibits } from "./roles/election.ts";
+import { executorExhibits } from "./roles/executors.ts";
 import type { Exhibit } from "./exhibit.ts";
 import { fastQuorumExhibits } from "./protocols/fast-quorums.ts";
 import { fastValueExhibits } from "./protocols/fast-values.ts";
@@ -62,6 +63,7 @@ const all: readonly Exhibit[] = [
   ...unfinishedChangeExhibits,
   ...farewellExhibits,
   ...administrationExhibits,
+  ...executorExhibits,
   ...cheapExhibits,
   ...logExhibits,
   ...logRecoveryExhibits,

@@ -21,8 +21,7 @@ type Facts = Readonly<Record<string, unknown>>;
 /** The parts of a run with executors. All are real, unless an exhibit of the museum replaces one. */
 export interface HostingParts {
   newMachine(store: KeyValueMachine, host: MachinesHost, node: number): StoreWithMachines;
-  /** @param sendTo sends to the proposer of any node */
-  dispatcher(options: DispatcherOptions, sendTo: (node: number, message: multi.Message) => void): Dispatcher;
+  dispatcher(options: DispatcherOptions): Dispatcher;
 }
 
 export interface Hosting extends Partial<HostingParts>, Pick<SimulatedExecutorOptions, "copy" | "abortOf"> {
@@ -46,7 +45,7 @@ export interface Hosting extends Partial<HostingParts>, Pick<SimulatedExecutorOp
 const intervalsMs = [30, 200, 1000];
 /** Mostly much smaller than on real nodes, so that short runs have batches of several parts, and new bases of several pieces. */
 const [partSizes, pieceSizes] = [
-  [200, 1000, 100_000],
+  [200, 1000, 1900],
   [100, 100, 1000, 100_000],
 ];
 /** After multiples of this slot, the journals of a replica are loaded. */
@@ -196,7 +195,6 @@ class Nodes {
     });
     known.greetings.set(node, { node, ...codeFacts(executor.code) });
     this.#isConnected = false;
-    const sendTo = (to: number, message: multi.Message): void => send(addressOf("proposer", to), message);
     const options: DispatcherOptions = {
       ...{ node, replica, executor, isInDoubt, random, after },
       machine: known.machine,
@@ -208,10 +206,10 @@ class Nodes {
         executions.responds(node, client, reply);
         respond(client, reply);
       },
-      send: (message) => sendTo(node, message),
+      send: (message) => send(addressOf("proposer", node), message),
       notify: (notice) => notify?.(notice),
     };
-    return dispatcher(options, sendTo);
+    return dispatcher(options);
   }
 
   #load(node: number): void {

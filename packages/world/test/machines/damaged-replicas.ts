@@ -2,22 +2,21 @@
  * Runs in which replicas compare their states, and the memory of some is damaged. The damage is a mark in the state that no
  * answer depends on. So the usual checkers of answers still hold, and a snapshot carries the mark to whoever copies it.
  */
-import { defineMachine, newStore, ReplyReader, StoreWithMachines } from "@synod/machines/internal";
+import { newStore, PartsReader, ReplyReader, StoreWithMachines } from "@synod/machines/internal";
 import { addressOf, nodeOf, roleOf, type RoleStatus } from "@synod/protocol";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { simulationOf, type Report, type Run, type RunOptions, type Setting } from "../../src/index.ts";
 import { microsecondsPerSecond } from "../../src/internal.ts";
+import { Executions } from "../../src/machines/executions.ts";
 import { hostingCast, type HostingCast } from "../../src/machines/hosting.ts";
 import { WallClocks } from "../../src/machines/wall-clocks.ts";
 import { newMultiProtocol } from "../../src/protocols/multi/multi.ts";
-
-const marked = defineMachine(import.meta, { name: "marked", version: 1, initial: () => ({ mark: 0 }), commands: {} });
 
 export interface Damage {
   readonly node: number | "leader";
   /** The damage comes with the first command after this time, in seconds. */
   readonly at: number;
-  /** Whether it comes again when the node applies that command again, as with edited code. */
+  /** Whether it comes again when the node applies that command again, as with a stuck bit. */
   readonly recurs?: boolean;
 }
 
@@ -60,22 +59,22 @@ class MarkedMachine extends StoreWithMachines {
   restored: () => void = () => undefined;
   /** Whether the replica has raised an alarm, and still has that state. */
   isAccused = false;
-
-  get mark(): number {
-    return Object(this.contents.states.get(marked.name)?.state).mark ?? 0;
-  }
-
-  set mark(mark: number) {
-    Object(this.contents.states.get(marked.name)?.state).mark = mark;
-  }
+  mark = 0;
 
   override apply(command: ByteReader, reply: ByteWriter, slot = 0): void {
     super.apply(command, reply, slot);
-    if (this.hasMachines) this.applied(slot);
+    this.applied(slot);
+  }
+
+  override snapshot(): IterableIterator<Uint8Array> {
+    return [Uint8Array.of(this.mark, 0, 0, 0), ...super.snapshot()].values();
   }
 
   override restore(parts: Iterable<Uint8Array>): void {
-    super.restore(parts);
+    const reader = new PartsReader(parts);
+    const mark = reader.u32("mark");
+    super.restore(reader.rest());
+    this.mark = mark;
     this.isAccused = false;
     this.restored();
   }
@@ -105,9 +104,10 @@ function castOf(setting: Setting, damages: readonly Damage[], trust: DamageOptio
     { ...setting, report },
     {
       clocks: new WallClocks(randomness.stream("wall-clocks"), now),
-      codeOf: () => (damages.length > 0 ? [marked] : []),
-      newMachine(node, store, code, time) {
-        const machine = new MarkedMachine(store, code, { ...time, failed: (message) => report("machine", message) });
+      executions: new Executions({ chosen: () => undefined }, report, reached),
+      codeOf: () => [],
+      newMachine(store, host, node) {
+        const machine = new MarkedMachine(store, host);
         const startedAt = now();
         hasTrustedStarted ||= node === trust?.node && seconds() >= trust.from;
         machine.applied = (slot) => strike(machine, node, slot);

@@ -1,4 +1,5 @@
 import { defineMachine, type CommandContext } from "@synod/machines";
+import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
 import { testMachine } from "../../src/index.ts";
 import { checkOrder } from "../../src/machines/calls.ts";
@@ -42,26 +43,45 @@ test("a correct machine passes, with its timers and its upgrade", async () => {
   expect(answers).toContainEqual(expect.stringMatching(/^other \d+$/));
 });
 
-let counter = 0;
-const inWrite = /the command write\(\{ id: \d+ \}\) is not deterministic: /.source;
+test("commands need not be deterministic, and the invariant sees what has taken effect", async () => {
+  const machine = defineMachine(import.meta, {
+    name: "ids",
+    version: 1,
+    initial: () => [randomUUID()] as string[],
+    commands: { add: (ids) => ids.unshift(`${randomUUID()} ${Date.now()} ${Math.random()}`) && ids[0] },
+  });
+  let seen: string[] = [];
+  const told: unknown[] = [];
+  await testMachine(machine, {
+    seeds: [2],
+    calls: (ids) => ids.add().answered((id) => told.push(id)),
+    invariant(ids, { kind, answer }) {
+      if (kind === "command") expect(ids).toEqual([answer, ...seen]);
+      seen = ids;
+    },
+  });
+  expect(told).not.toEqual([]);
+  expect(seen).toEqual(expect.arrayContaining(told));
+});
+
+test("a command can call the machines of the option machines, and no others", async () => {
+  const sum = defineMachine(import.meta, { ...adding, version: 1 });
+  const caller = defineMachine(import.meta, {
+    name: "caller",
+    version: 1,
+    initial: () => ({ last: 0 }),
+    commands: { call: (state, _input, { machine }) => (state.last = machine(sum).add()) },
+  });
+  let count = 0;
+  const tested = (machines: (typeof sum)[]) =>
+    testMachine(caller, { seeds: 1, machines, calls: (it) => it.call(), invariant: ({ last }) => last === count++ });
+  await tested([sum]);
+  count = 0;
+  await expect(tested([])).rejects.toThrow("add it to the option machines of testMachine");
+});
 
 test.for<[string, Parts, string]>([
-  ["Date.now()", { write: (state) => void (state.last = Date.now()) }, `${inWrite}state.last is \\d+ in one run`],
-  ["the day of new Date()", { write: () => new Date().toDateString() }, `${inWrite}answer is`],
-  ["the day of Date()", { write: () => Date().slice(0, 15) }, `${inWrite}answer is`],
-  ["Math.random()", { write: () => Math.random() }, `${inWrite}answer is 0.\\d+ in one run`],
-  ["a variable of the module", { write: (state) => void (state.last = ++counter) }, `${inWrite}state.last`],
-  ["a timer's delay", { write: (_state, _input, { after }) => after(Math.random())["ring"]?.() }, `${inWrite}timers`],
-  ["a timer", { ring: (state) => void (state.last = Date.now()) }, "the timer ring\\(\\{ id: \\d+ \\}\\) is not det"],
-  ["initial", { initial: () => ({ last: Date.now() }) }, "initial of version 2 is not deterministic: state.last"],
-  ["migrate", { migrate: () => ({ last: Math.random() }) }, "migrate of version 2 is not deterministic: state.last"],
-  ["a query", { read: () => Date.now() }, "the query read\\(\\) is not deterministic"],
-  [
-    "a query that reads a variable",
-    { write: () => void ++counter, read: () => counter },
-    "the query read\\(\\) is not det",
-  ],
-  ["a timer that throws", { ring: () => JSON.parse("") }, "the timer ring\\(\\{ id: \\d+ \\}\\) throws"],
+  ["a timer that throws", { ring: () => JSON.parse("") }, "the timer ring of the machine log failed"],
   [
     "a migration that would lose a map by cloning it",
     { initial: () => ({ last: 0, seen: new Map([[1, 2]]) }), migrate: (old) => structuredClone({ ...old }) },
@@ -89,7 +109,7 @@ test("a test fails if its faults have kept the machine from being upgraded", asy
 });
 
 test("the seed of an error repeats it", async () => {
-  const parts = { initial: () => ({ last: Date.now() + Math.random() }) };
+  const parts = { ring: () => JSON.parse(`${Date.now()} ${Math.random()}`) };
   const { message, seed } = await testWith(parts, [17]).catch((failure) => failure);
   expect(message).toContain("Repeat this run with { seeds: [17] }");
   await expect(testWith(parts, [seed])).rejects.toThrow(message);
@@ -124,7 +144,9 @@ test("finds an upgrade that drops the command of the only waiting timer", async 
     },
   });
   const machine = defineMachine(import.meta, { ...options, version: 2, previous, commands: { use: () => 0 } });
-  await expect(testMachine(machine, { calls: (trial) => trial.use() })).rejects.toThrow("the timer expire() throws");
+  await expect(testMachine(machine, { calls: (trial) => trial.use() })).rejects.toThrow(
+    "a timer waits for the command expire",
+  );
 });
 
 test("an assertion about an answer names the seed", async () => {
@@ -143,12 +165,12 @@ test("refuses wrong options by name", async () => {
   await expect(testMachine(auctions, { calls: (machine) => void machine.open(1) })).rejects.toThrow("calls: expected");
 });
 
-test("an answer from a slot before an earlier answer is not linearizable", () => {
-  const call = (process: number, slot: number) => [
+test("an answer from a state before an earlier answer is not linearizable", () => {
+  const call = (process: number, state: number) => [
     { process, type: "invoke", f: "read", key: "", value: "read()", time: process } as const,
-    { process, type: "ok", f: "read", key: "", value: { slots: [slot] }, time: process } as const,
+    { process, type: "ok", f: "read", key: "", value: { states: [state] }, time: process } as const,
   ];
   const reports: string[] = [];
   checkOrder([...call(1, 5), ...call(2, 5), ...call(3, 4)], (_checker, message) => void reports.push(message));
-  expect(reports).toEqual([expect.stringContaining("read() is older than slot 5")]);
+  expect(reports).toEqual([expect.stringContaining("read() is older than batch 5")]);
 });

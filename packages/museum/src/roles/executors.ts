@@ -1,0 +1,69 @@
+/**
+ * Exhibits: an executor runs ahead of the log, and what it has done counts too early, or on another state.
+ */
+import { Dispatcher, type ExecutorLink } from "@synod/driver/internal";
+import { journalKind, StoreWithMachines } from "@synod/machines/internal";
+import { ByteReader, type ByteWriter } from "@synod/wire";
+import { newHostedProtocol } from "@synod/world/internal/protocols";
+import type { Exhibit } from "../exhibit.ts";
+import { changed } from "../parts/changed.ts";
+
+const answerBeforeItsWrites: Exhibit = {
+  name: "answer-before-its-writes",
+  title: "A query is answered at once, although the writes that it has seen are not chosen yet",
+  story:
+    "An executor runs one command after the other without waiting for the log. The replies to commands travel in its " +
+    "batch, so they wait for the log by themselves. But a query writes nothing, so this node sends its answer at once. " +
+    "If the leader changes now, the batch is lost, and a client has seen a state that never existed. An answer must " +
+    "wait for all that it has seen, and not only for what it has written.",
+  source: "Nightingale et al. 2006, Rethink the Sync, §2; the output gates of Cloudflare's Durable Objects (2021)",
+  simulation: changed(newHostedProtocol, {
+    dispatcher(options) {
+      const run: ExecutorLink["run"] = (turn, done) =>
+        options.executor.run(turn, (outcome) => {
+          if ("reason" in outcome) return done(outcome);
+          for (const { client, reply } of outcome.answers) options.respond(client, reply);
+          done({ ...outcome, answers: [] });
+        });
+      return new Dispatcher({ ...options, executor: { code: options.executor.code, run } });
+    },
+  }),
+};
+
+const twoExecutorsInCharge: Exhibit = {
+  name: "two-executors-in-charge",
+  title: "A new leader's executor takes the claim of an earlier one for its own",
+  story:
+    "An executor proposes a claim for the next epoch, and is in charge when the log has it. It recognises its claim by a " +
+    "random number. Here all claims have the same number, so a new leader's executor goes on in the epoch of the old " +
+    "one, whose batches may still be under way. Replicas cannot tell the batches of the two apart, and apply writes to " +
+    "another state than the one from which they were computed. Each executor needs an epoch that none has had before.",
+  source: "Junqueira, Reed and Serafini 2011, Zab, §III (primary integrity); Burrows 2006, Chubby, §2.4 (sequencers)",
+  simulation: changed(newHostedProtocol, {
+    dispatcher: (options) => new Dispatcher({ ...options, random: () => 0 }),
+  }),
+};
+
+const batchAfterAGap: Exhibit = {
+  name: "batch-after-a-gap",
+  title: "Replicas apply a batch of writes although the one before it is missing",
+  story:
+    "An executor proposes several batches at a time, and each changes the state that the one before has left. Paxos " +
+    "chooses each slot by itself: an earlier batch may be dropped by a full queue, or lose its slot to a no-op, while a " +
+    "later one is chosen. These replicas refuse only batches that they have had. So they apply writes to objects that " +
+    "were never created, and lose commands. This is why ZooKeeper does not use plain Paxos.",
+  source: "Junqueira, Reed and Serafini 2011, Zab, §I and Figure 1 (primary order)",
+  simulation: changed(newHostedProtocol, {
+    newMachine: (store, host) =>
+      new (class extends StoreWithMachines {
+        override apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
+          const [{ journals }, part] = [this, new ByteReader(command.source, command.offset, command.endOffset)];
+          if (part.u8("kind") === journalKind.part && part.integer("epoch") === journals?.epoch)
+            journals.parts = Math.max(journals.parts, part.integer("number") - 1);
+          super.apply(command, reply, slot);
+        }
+      })(store, host),
+  }),
+};
+
+export const executorExhibits: readonly Exhibit[] = [answerBeforeItsWrites, twoExecutorsInCharge, batchAfterAGap];

@@ -1,0 +1,43 @@
+import { Dispatcher, type ExecutorLink } from "@synod/driver/internal";
+import type { Turn } from "@synod/machines/internal";
+import { expect, test } from "vitest";
+import type { HostingParts } from "../../src/machines/hosting.ts";
+import { machineCast } from "../../src/machines/machine-cast.ts";
+import { newMultiProtocol } from "../../src/protocols/multi/multi.ts";
+import type { RunOptions } from "../../src/run/options.ts";
+import { simulationOf } from "../../src/simulate.ts";
+
+function runOf(options: RunOptions, parts?: Partial<HostingParts>) {
+  const simulation = simulationOf({ ...newMultiProtocol(), cast: (setting) => machineCast(setting, parts) });
+  return simulation.run({ nodes: 3, seconds: 2, membersChange: false, longValues: false, ...options });
+}
+
+test("a run with commands that are not deterministic keeps all rules, and repeats exactly", () => {
+  const { violation, hash } = runOf({ seed: 1 });
+  expect(violation).toBeUndefined();
+  expect(runOf({ seed: 1 }).hash).toBe(hash);
+});
+
+test("a rolling deploy refuses no call", () => {
+  const { violation, reached } = runOf({ seed: 0, faults: ["none"] });
+  expect({ violation, reached }).toMatchObject({ violation: undefined, reached: { "machine-migrate": 1 } });
+  expect(reached).not.toHaveProperty("machine-calls-refused");
+});
+
+/** Changes the turns that executors get. */
+function withTurns(change: (turn: Turn, count: number) => Turn): Partial<HostingParts> {
+  return {
+    dispatcher(options) {
+      let count = 0;
+      const run: ExecutorLink["run"] = (turn, done) => options.executor.run(change(turn, count++), done);
+      return new Dispatcher({ ...options, executor: { code: options.executor.code, run } });
+    },
+  };
+}
+
+test.for<[string, Parameters<typeof withTurns>[0], string]>([
+  ["forgets its machines", (turn, count) => (count === 20 ? { ...turn, isFresh: true } : turn), "model"],
+  ["runs a request twice", (turn) => ({ ...turn, requests: [...turn.requests, ...turn.requests] }), "once"],
+])("the checkers find an executor that %s", ([, change, checker]) => {
+  expect(runOf({ seed: 1, faults: ["none"] }, withTurns(change)).violation?.checker).toBe(checker);
+});
