@@ -1,26 +1,26 @@
-// Tests a state machine in the simulator, which finds a command that is not deterministic. Run it with `npx node examples/06-simulate.ts`.
+// Tests a state machine in the simulator, which finds a timer that frees a sold seat. Run it with `npx node examples/06-simulate.ts`.
 import assert from "node:assert/strict";
 import { defineMachine, MachineTestError, testMachine } from "synod/simulator";
 
 const seats = defineMachine(import.meta, {
   name: "seats",
   version: 1,
-  initial: () => new Map<number, { heldAt: number }>(),
+  initial: () => ({ taken: new Set<number>(), sold: new Set<number>() }),
   commands: {
     hold(state, seat: number, { after }) {
-      if (state.has(seat)) return false;
-      state.set(seat, { heldAt: Date.now() }); // the bug: each node has its own clock
+      if (state.taken.has(seat)) return false;
+      state.taken.add(seat);
       after(600_000).release(seat);
       return true;
     },
-    release: (state, seat: number) => state.delete(seat),
+    buy: (state, seat: number) => void (state.taken.has(seat) && state.sold.add(seat)),
+    release: (state, seat: number) => state.taken.delete(seat), // the bug: the seat may be sold by now
   },
-  queries: { held: (state) => state.size },
 });
 
 const result = await testMachine(seats, {
-  calls: (machine, random) => (random.chance(0.7) ? machine.hold(random.integer(1, 20)) : machine.held()),
-  invariant: (state) => state.size <= 20,
+  calls: (machine, random) => (random.chance(0.5) ? machine.hold : machine.buy)(random.integer(1, 20)),
+  invariant: ({ taken, sold }) => [...sold].every((seat) => taken.has(seat)),
 }).catch((error: unknown) => error);
 
 assert(result instanceof MachineTestError);

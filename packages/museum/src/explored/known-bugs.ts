@@ -95,7 +95,7 @@ const partsExplored = [
 const partsLeftOut: Readonly<Partial<Record<string, string>>> = {
   ...recordOf(["log", "memory"], "the explored roles keep their entries in a list, not in the files of a log"),
   ...recordOf(
-    ["snapshots", "replica", "replication"],
+    ["snapshots", "replica", "replication", "newMachine", "dispatcher"],
     "the explored cluster has no state machine and takes no snapshots",
   ),
   ...recordOf(["session", "comesBack", "takeLock", "watch"], "the explored cluster has no clients' sessions"),

@@ -7,11 +7,22 @@ import { machineCast } from "./machine-cast.ts";
 /** The probability of each kind, if nothing else was drawn or asked for that its clients would replace. */
 const chance = 0.2;
 
+const situations = {
+  "batches-undone": "an executor loses its epoch before its batches are chosen",
+  "batches-refused": "the log has a part of a batch twice, after a gap, or from an earlier epoch",
+  "batches-in-parts": "a batch has several parts",
+  "bases-rewritten": "an executor writes a new base of a machine",
+  "executors-ended": "an executor ends during a turn",
+  "machine-migrate": "a node with newer code migrates a machine",
+  "machine-reads-stale": "an executor that is not in charge answers a query",
+};
+
 /** @param parts parts that replace the real ones */
 export function newHostedProtocol(parts: Partial<HostingParts> = {}): MultiProtocol {
   const protocol = newMultiProtocol();
   return {
     ...protocol,
+    situations: { ...protocol.situations, ...situations },
     cast(setting) {
       const { machine, workload, locksAndWatches, leasesAndTransactions, earlierStore, randomness } = setting;
       const asked = [machine, workload, locksAndWatches, leasesAndTransactions, earlierStore];

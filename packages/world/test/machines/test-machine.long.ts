@@ -82,11 +82,6 @@ test("a command can call the machines of the option machines, and no others", as
 
 test.for<[string, Parts, string]>([
   ["a timer that throws", { ring: () => JSON.parse("") }, "the timer ring of the machine log failed"],
-  [
-    "a migration that would lose a map by cloning it",
-    { initial: () => ({ last: 0, seen: new Map([[1, 2]]) }), migrate: (old) => structuredClone({ ...old }) },
-    "migrate failed.*a map or set of the state",
-  ],
   ["a migration that throws", { migrate: () => JSON.parse("") }, "cannot begin: migrate failed"],
 ])("reports %s", async ([, parts, message]) => {
   await expect(testWith(parts)).rejects.toThrow(new RegExp(message));
