@@ -125,3 +125,10 @@ expectTypeOf(cluster.clientOf(extended).close).parameter(0).toEqualTypeOf<string
 
 const effect = effectsOf(cluster, lots).close("vase");
 expectTypeOf<CallAborted | QuotaExceeded>().toExtend<Effect.Error<typeof effect>>();
+
+// The type that a list expects does not replace the inferred ones.
+testCluster({
+  machines: [
+    defineMachine(import.meta, { ...base, commands: { add: (state, amount: number) => state.count + amount } }),
+  ],
+});

@@ -6,7 +6,15 @@ import * as Effect from "effect/Effect";
 import * as Layer from "effect/Layer";
 import { ClusterService } from "./cluster.ts";
 
-export { effectsOf, Multicast, queueOf, scheduleOf, type EffectsOf, type QueueEffects } from "@synod/client/effect";
+export {
+  effectsOf,
+  Multicast,
+  queueOf,
+  removeMachine,
+  scheduleOf,
+  type EffectsOf,
+  type QueueEffects,
+} from "@synod/client/effect";
 
 /** Plain messages through the member of a node, for Effect programs: `yield* Multicast`. */
 export function multicastLayer(node: number): Layer.Layer<Multicast, never, ClusterService> {

@@ -133,7 +133,7 @@ export function defineMachine<
     readonly commands: Readonly<Record<CommandName, unknown>>;
     readonly queries?: Functions<State, NoInfer<Inputs>, [context: QueryContext]>;
   } & NoInfer<NeededMigration<OldState, State> & FittingTimers<Commands, Inputs>>,
-): MachineDefinition<State, Commands, Queries, Inputs, Errors> {
+): NoInfer<MachineDefinition<State, Commands, Queries, Inputs, Errors>> {
   if (options === undefined) throw new TypeError("defineMachine: expected import.meta, and then the options");
   const { name, version, initial, commands, queries = {}, inputs = {}, errors = {}, previous, migrate } = options;
   const { url } = module;
