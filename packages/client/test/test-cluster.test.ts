@@ -2,6 +2,7 @@ import { defineMachine } from "@synod/machines";
 import { expect, test, vi } from "vitest";
 import { Closed, JobLost } from "../src/errors.ts";
 import { testCluster } from "../src/testing/index.ts";
+import { allOf } from "./all-of.ts";
 
 const [minuteMs, dayMs] = [60_000, 86_400_000];
 const yearMs = 365 * dayMs;
@@ -86,7 +87,7 @@ test("a handler that waits keeps its job for decades", async () => {
 
 test("a subscription continues over a restart and a jump of the clock, and ends with the cluster", async () => {
   const cluster = testCluster({ machines: [seats] });
-  const answers = Array.fromAsync(cluster.clientOf(seats).isHeld.subscribe("A1"));
+  const answers = allOf(cluster.clientOf(seats).isHeld.subscribe("A1"));
   await cluster.advance(yearMs);
   await cluster.clientOf(seats).hold("A1");
   await cluster.restart();

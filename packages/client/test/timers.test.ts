@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { z } from "zod";
 import { InvalidInput } from "../src/index.ts";
 import { testCluster } from "../src/testing/index.ts";
+import { allOf } from "./all-of.ts";
 
 const parts = {
   name: "alarms",
@@ -34,7 +35,7 @@ const withoutRing = defineMachine(import.meta, { ...parts, commands: {}, queries
 function newCluster() {
   const cluster = testCluster({ machines: [alarms], now: 1000 });
   const failed = cluster.queue("synod/timers/alarms");
-  return { cluster, client: cluster.clientOf(alarms), failed, letters: () => Array.fromAsync(failed.deadLetters()) };
+  return { cluster, client: cluster.clientOf(alarms), failed, letters: () => allOf(failed.deadLetters()) };
 }
 
 test("timers survive a restart, and run in the order of their times, or else of their setting", async () => {
