@@ -8,8 +8,10 @@ import { TimerHeap, type Timers } from "./timer-heap.ts";
 
 export type Roots = readonly [state: object, timers: Timers];
 
-/** The size of a piece of a new base. Fewer writes than this are not worth one. */
+/** The size of a piece of a new base. */
 const defaultPieceBytes = 256 * 1024;
+/** Fewer writes than would fill this many pieces are not worth a new base. */
+const minWritesPieces = 8;
 /** The writes may reach this share of their base. A byte of them takes longer to load, and a failover waits for that. */
 const writesShare = 0.5;
 /** A base is written this many times as fast as the writes that come meanwhile. */
@@ -92,14 +94,14 @@ export class Machine {
     this.changes += 1;
   }
 
-  #needsBase(nowMs: number, minWritesBytes: number): boolean {
+  #needsBase(nowMs: number, pieceBytes: number): boolean {
     const journal = this.#journal;
     const { baseBytes, writesBytes, basedAtMs } = journal;
     journal.sizeAtBase ||= this.sizeBytes;
     if (writesBytes === 0) return false;
-    const hasShrunk = baseBytes > minWritesBytes && this.sizeBytes < journal.sizeAtBase / 2;
+    const hasShrunk = baseBytes > pieceBytes && this.sizeBytes < journal.sizeAtBase / 2;
     const mayRecount = this.needsRecount && nowMs > basedAtMs + recountMs + baseBytes / recountBytesPerMs;
-    return writesBytes > Math.max(baseBytes * writesShare, minWritesBytes) || hasShrunk || mayRecount;
+    return writesBytes > Math.max(baseBytes * writesShare, minWritesPieces * pieceBytes) || hasShrunk || mayRecount;
   }
 
   #writePiece(batch: ByteWriter, pieceBytes: number, nowMs: number): void {
