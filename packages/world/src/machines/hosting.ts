@@ -29,7 +29,7 @@ export interface Hosting extends Partial<HostingParts>, Pick<SimulatedExecutorOp
   readonly clocks: Pick<WallClocks, "of">;
   /** The definitions with which a node starts now. */
   codeOf(node: number): readonly MachineDefinition[];
-  /** The time between two comparisons of the replicas; by default it is drawn. */
+  /** The time between two comparisons of the replicas; a second by default. */
   readonly comparisonMs?: number;
   /** Gets failures of users' code that no caller gets. */
   readonly notify?: (notice: string) => void;
@@ -41,8 +41,8 @@ export interface Hosting extends Partial<HostingParts>, Pick<SimulatedExecutorOp
   trustedNode?(): number | undefined;
 }
 
-/** Replicas compare more often than real ones, so that comparisons meet the faults of a short run. */
-const intervalsMs = [30, 200, 1000];
+/** The probability that a client of machines reads from any node, as one does whose node no longer leads. */
+const followerChance = 0.3;
 /** Mostly much smaller than on real nodes, so that short runs have batches of several parts, and new bases of several pieces. */
 const [partSizes, pieceSizes] = [
   [200, 1000, 1900],
@@ -89,6 +89,8 @@ class Nodes {
   readonly #known = new Map<number, Known>();
   #checkers: MultiCheckers | undefined;
   #isConnected = false;
+  /** Whether the leader has one value in flight. With a slow network, it could not keep up with many small parts. */
+  #isNarrow = false;
 
   constructor(setting: Setting, hosting: Hosting) {
     this.#setting = setting;
@@ -101,6 +103,11 @@ class Nodes {
       checkers.followExecutors(this.#hosting.executions.chosen);
       this.#hosting.checkedBy?.(checkers);
     },
+    configuration: (configuration) => {
+      const { windowSlots, windowBytes } = configuration.limits;
+      this.#isNarrow = windowSlots === 1 || windowBytes < Math.max(...partSizes);
+      return configuration;
+    },
     proposer: (configuration, node, random, clock) => {
       const firstValue = (): Uint8Array => {
         const entry = firstEntryOf(addressOf("proposer", node), this.#hostOf(node));
@@ -109,8 +116,11 @@ class Nodes {
       };
       return new multi.Proposer(configuration, node, random, { clock, firstValue, isForLearner: isRequestForExecutor });
     },
-    session: (options) =>
-      this.#setting.workload === undefined ? new Session(options) : new Session(options).stayAtLeader(),
+    session: (options) => {
+      const session = new Session(options);
+      const isOfStore = this.#setting.workload === undefined;
+      return isOfStore || options.random() < followerChance ? session : session.stayAtLeader();
+    },
     machine: (store, node) => {
       const { newMachine = (own, host) => new StoreWithMachines(own, host) } = this.#hosting;
       // These runs never replace the store by another machine.
@@ -140,7 +150,7 @@ class Nodes {
         comparing: {
           node,
           nowMs: () => clock() * tickMilliseconds,
-          intervalMs: this.#hosting.comparisonMs ?? this.#setting.randomness.stream("comparisons").pick(intervalsMs),
+          intervalMs: this.#hosting.comparisonMs ?? 1000,
           trustedNode: this.#hosting.trustedNode?.(),
           propose: (to, command) =>
             options.send(addressOf("proposer", to), { kind: "Request", sequence: ++sequence, command }),
@@ -184,13 +194,14 @@ class Nodes {
     const { executions, codeOf, copy, abortOf, notify, dispatcher = (own) => new Dispatcher(own) } = this.#hosting;
     const { randomness, now } = this.#setting;
     const [node, sizes] = [nodeOf(address), randomness.stream("batch-sizes")];
+    const draw = (from: readonly number[]): number => (this.#isNarrow ? Math.max(...from) : sizes.pick(from));
     const known = this.#knownBy(node);
     const executor: SimulatedExecutor = new SimulatedExecutor({
       ...{ now, after, copy, abortOf },
       code: codeOf(node),
       randomness: randomness.stream("executor", node, number),
       wallClock: this.#hostOf(node).wallClock,
-      pieceBytes: sizes.pick(pieceSizes),
+      pieceBytes: draw(pieceSizes),
       took: (turn) => executions.took(executor, replica.appliedSlot, turn),
     });
     known.greetings.set(node, { node, ...codeFacts(executor.code) });
@@ -198,7 +209,7 @@ class Nodes {
     const options: DispatcherOptions = {
       ...{ node, replica, executor, isInDoubt, random, after },
       machine: known.machine,
-      partBytes: sizes.pick(partSizes),
+      partBytes: draw(partSizes),
       nowMs: () => clock() * tickMilliseconds,
       leader: () => learner.leader ?? 0,
       members: () => factsOf(known),

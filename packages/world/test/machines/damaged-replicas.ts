@@ -84,11 +84,18 @@ function castOf(setting: Setting, damages: readonly Damage[], trust: DamageOptio
   const { randomness, reached, now } = setting;
   const seconds = (): number => now() / microsecondsPerSecond;
   const struck = new Map<Damage, { readonly node: number; readonly slot: number }>();
+  /** For each time of a damage, the last slot that any node had applied by then. So damages of one time meet in one slot. */
+  const lastSlots = new Map<number, number>();
   let hasTrustedStarted = false;
   const strike = (machine: MarkedMachine, node: number, slot: number): void => {
     for (const [index, damage] of damages.entries()) {
       const before = struck.get(damage);
-      const isDue = seconds() >= damage.at && node === (damage.node === "leader" ? cast.leader?.() : damage.node);
+      const lastSlot = lastSlots.get(damage.at) ?? 0;
+      if (seconds() < damage.at) lastSlots.set(damage.at, Math.max(slot, lastSlot));
+      const isDue =
+        seconds() >= damage.at &&
+        slot > lastSlot &&
+        node === (damage.node === "leader" ? cast.leader?.() : damage.node);
       if (before === undefined ? !isDue : !damage.recurs || before.node !== node || before.slot !== slot) continue;
       struck.set(damage, { node, slot });
       machine.mark = index + 1;
@@ -106,6 +113,8 @@ function castOf(setting: Setting, damages: readonly Damage[], trust: DamageOptio
       clocks: new WallClocks(randomness.stream("wall-clocks"), now),
       executions: new Executions({ chosen: () => undefined }, report, reached),
       codeOf: () => [],
+      // More often than real replicas, so that comparisons meet the faults of a short run.
+      comparisonMs: randomness.stream("comparisons").pick([30, 200, 1000]),
       newMachine(store, host, node) {
         const machine = new MarkedMachine(store, host);
         const startedAt = now();

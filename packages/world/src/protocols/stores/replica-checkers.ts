@@ -24,6 +24,9 @@ import type { Operation, Workload } from "../../workloads/workload.ts";
 /** At multiples of this slot, the states of all nodes are compared. They are also compared at each snapshot. */
 const comparedSlots = 32;
 
+/** The kinds of the commands that real nodes propose for the time, the conversion and the records. They change no key without a deadline. */
+const besideStore: ReadonlySet<number | undefined> = new Set([44, 50, 51]);
+
 /** The chosen values, according to a checker. */
 export interface ChosenSlots {
   /** Every slot up to this one has a chosen value. */
@@ -107,8 +110,13 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
       const isMembership = isMembershipValue(value);
       if (isMembership) this.#reached.count("memberships-chosen");
       const requests = this.#once.chosen(this.#shownThrough, isMembership ? noOp : value);
-      this.#written?.runs(this.#shownThrough, requests);
-      this.#store?.runs(this.#shownThrough, requests);
+      if (this.#written === undefined && this.#store === undefined) continue;
+      const ofStore = requests.map((run) => ({
+        ...run,
+        commands: run.commands.filter(([kind]) => !besideStore.has(kind)),
+      }));
+      this.#written?.runs(this.#shownThrough, ofStore);
+      this.#store?.runs(this.#shownThrough, ofStore);
     }
   }
 
