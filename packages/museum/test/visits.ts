@@ -47,7 +47,7 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^(batch-cut-by-snapshot|snapshot-over-newer-state)$/, "replicas", "once", "delivery", "leases", "progress"],
   [/^damaged-snapshot-.*$/, "replicas", "damage", "invariant"],
   [/^(answer-before-its-writes|two-executors-in-charge)$/, "executors"],
-  [/^batch-after-a-gap$/, "once", "model"],
+  [/^batch-after-a-gap$/, "executors", "once", "model"],
   [/^session-number-given-twice$/, "sessions"],
   [/^(reply-of-another-request|retry-under-new-number|answer-taken-by-position)$/, "once", "linearizability"],
   [/^(delivered-before-all-hold|held-before-it-is-logged)$/, "stability"],
