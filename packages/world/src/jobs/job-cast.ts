@@ -37,6 +37,7 @@ export function jobCast(
     { ...setting, machine: newStore },
     {
       ...parts,
+      pieceSizes: [300, 1000],
       abortOf: aborts.draw,
       clocks: { of: (node) => now() + ((node * 7) % skewMs) - skewMs / 2 },
       executions: new Executions(new Model(report, setting.reached, aborts), report, setting.reached),

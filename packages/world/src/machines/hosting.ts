@@ -29,6 +29,8 @@ export interface Hosting extends Partial<HostingParts>, Pick<SimulatedExecutorOp
   readonly clocks: Pick<WallClocks, "of">;
   /** The definitions with which a node starts now. */
   codeOf(node: number): readonly MachineDefinition[];
+  /** Sizes for the pieces of a new base, so that writes come between them; by default a base is rare, and has one piece. */
+  readonly pieceSizes?: readonly number[];
   /** The time between two comparisons of the replicas; a second by default. */
   readonly comparisonMs?: number;
   /** Gets failures of users' code that no caller gets. */
@@ -43,11 +45,9 @@ export interface Hosting extends Partial<HostingParts>, Pick<SimulatedExecutorOp
 
 /** The probability that a client of machines reads from any node, as one does whose node no longer leads. */
 const followerChance = 0.3;
-/** Mostly much smaller than on real nodes, so that short runs have batches of several parts, and new bases of several pieces. */
-const [partSizes, pieceSizes] = [
-  [200, 1000, 1900],
-  [100, 100, 1000, 100_000],
-];
+/** Much smaller than on real nodes, so that short runs have batches of several parts. Each fits into the smallest queue of a leader. */
+const partSizes = [200, 1000, 1900];
+const largePieceBytes = 100_000;
 /** After multiples of this slot, the journals of a replica are loaded. */
 const loadedSlots = 32;
 
@@ -201,7 +201,7 @@ class Nodes {
       code: codeOf(node),
       randomness: randomness.stream("executor", node, number),
       wallClock: this.#hostOf(node).wallClock,
-      pieceBytes: draw(pieceSizes),
+      pieceBytes: draw([...(this.#hosting.pieceSizes ?? []), largePieceBytes]),
       took: (turn) => executions.took(executor, replica.appliedSlot, turn),
     });
     known.greetings.set(node, { node, ...codeFacts(executor.code) });

@@ -37,6 +37,7 @@ export function machineCast(setting: Setting, parts: Partial<HostingParts> = {})
       ...parts,
       clocks,
       executions,
+      pieceSizes: [20, 20, 50],
       abortOf: aborts.draw,
       codeOf(node) {
         const code = upgrade.isUpgraded(node) ? bank : oldBank;
