@@ -7,7 +7,7 @@ replicas: 3
 # The number of members; by default `replicas`. To shrink the cluster without a pause, lower this first, and then `replicas`.
 size: null
 
-# The limit for the size of the store, machines and jobs. Each pod gets five times as much memory, and 256 MiB for the program.
+# The limit for the size of the store. Each pod gets five times as much memory, and 256 MiB for the program.
 quotaMiB: 512
 cpu: "1"
 storage: 20Gi

@@ -16,15 +16,14 @@ const broken = `version: 3, initial: () => ({}), commands: { sell: () => [0, 3, 
 const visits = `defineMachine(import.meta, { name: "visits", version: 1, initial: () => [0], commands: { add: (state) => ++state[0] } })`;
 
 function service(shop: string, hasVisits = false): string {
-  return `import { setTimeout } from "node:timers/promises";
-  import { defineMachine, joinCluster } from "synod";
+  return `import { defineMachine, joinCluster } from "synod";
   const shop = defineMachine(import.meta, { name: "shop", ${shop} });
   const visits = ${hasVisits ? visits : undefined};
   const cluster = await joinCluster({ machines: visits ? [shop, visits] : [shop] });
   const [orders, options] = [cluster.clientOf(shop), { deadlineMs: 60_000 }];
   let isRunning = true;
   process.once("SIGTERM", () => (isRunning = false));
-  for (; isRunning; await setTimeout(20)) {
+  while (isRunning) {
     try {
       if (visits) await cluster.clientOf(visits).add(undefined, options);
       const [number, version, code] = await orders.sell(undefined, options);

@@ -84,6 +84,7 @@ test("three nodes report the same values to Prometheus and OpenTelemetry", async
     "synod_view",
     "synod_certificate_end_timestamp_seconds",
     "synod_authority_end_timestamp_seconds",
+    "synod_machine_limit_bytes",
     "synod_snapshot_timestamp_seconds",
   ];
   expect(untold).toEqual([...absent, "synod_backup_writing", "synod_backup_behind_seconds", "synod_backup_failing"]);
