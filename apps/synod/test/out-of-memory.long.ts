@@ -10,7 +10,7 @@ const program = `import { Cluster, defineMachine } from "synod";
     objects() { for (const all = new Map(); ; ) all.set(all.size, {}); },
     strings() { for (const all = []; ; ) all.push("x".repeat(2 ** 27).toUpperCase()); },
     buffers() { for (const all = []; ; ) all.push(Buffer.alloc(2 ** 20, 1)); },
-    garbage() { for (let left = 40; left > 0; left--) Array.from({ length: 100_000 }, () => ({})); return "done"; },
+    garbage() { for (let left = 200; left > 0; left--) Array.from({ length: 30_000 }, () => ({})); return "done"; },
     count: (state) => ++state.count,
   } });
   const cluster = await Cluster.start({ machines: [eater], placement: "node", callLimitMs: 100_000 });

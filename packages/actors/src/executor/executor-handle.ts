@@ -11,8 +11,8 @@ import { framesOf } from "./frames.ts";
 import { heapLimitBytes, withSpareHeap } from "./limits.ts";
 import { progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
 
-/** `initial` and `migrate` may take this many times as long. */
-const beginFactor = 12;
+/** `initial` and `migrate` may take this many times as long, and as much memory, because a migration holds several copies of a state. */
+const beginFactors = { time: 12, memory: 2 };
 /** Looks are counted in place of time, so that a process that was paused aborts nothing. */
 const lookMs = 20;
 /** A heap above its limit is blamed on a step only if it has grown by this share of the limit during that step. */
@@ -131,15 +131,16 @@ export class ExecutorHandle implements ExecutorLink {
       return void (clearInterval(this.#looking), (this.#looking = undefined));
     const [count = 0, kind = stepKind.none] = thread.progress;
     const forMs = count === this.#seen.count ? this.#seen.forMs + lookMs : 0;
-    const limitMs = this.#options.callLimitMs * (kind === stepKind.begin ? beginFactor : 1);
+    const limitMs = this.#options.callLimitMs * (kind === stepKind.begin ? beginFactors.time : 1);
     const isOverdue = forMs >= limitMs && this.#seen.forMs < limitMs;
     this.#seen = { count, forMs };
     if (kind === stepKind.none) return;
     if (isOverdue) void this.#abort(thread, count, limitMs);
-    if (!this.#isMeasuring) void this.#measure(thread, count);
+    if (!this.#isMeasuring)
+      void this.#measure(thread, count, this.#heapBytes * (kind === stepKind.begin ? beginFactors.memory : 1));
   }
 
-  async #measure(thread: Thread, count: number): Promise<void> {
+  async #measure(thread: Thread, count: number, limitBytes: number): Promise<void> {
     this.#isMeasuring = true;
     // It fails if the thread has ended, which its listeners report.
     const heap = await thread.worker.getHeapStatistics().catch(() => undefined);
@@ -148,8 +149,8 @@ export class ExecutorHandle implements ExecutorLink {
     if (heap === undefined || thread.progress[progressField.count] !== count) return;
     const bytes = heap.used_heap_size + heap.external_memory;
     if (count !== this.#least.count || bytes < this.#least.bytes) this.#least = { count, bytes };
-    if (bytes <= Math.max(this.#heapBytes, this.#least.bytes + growthShare * this.#heapBytes)) return;
-    this.#end(thread, "memory", `it ran out of memory, of which its thread has ${this.#heapBytes / 2 ** 20} MiB`);
+    if (bytes <= Math.max(limitBytes, this.#least.bytes + growthShare * limitBytes)) return;
+    this.#end(thread, "memory", `it took the heap beyond ${limitBytes / 2 ** 20} MiB (--max-old-space-size)`);
   }
 
   async #abort(thread: Thread, count: number, limitMs: number): Promise<void> {

@@ -3,6 +3,7 @@
  * thread beyond it, V8 ends the whole process. So that limit is put out of reach, and the thread's handle watches the heap.
  */
 import { totalmem } from "node:os";
+import { clearTimeout, setTimeout } from "node:timers";
 import { setFlagsFromString } from "node:v8";
 import type { Worker } from "node:worker_threads";
 
@@ -13,6 +14,9 @@ const mebibyte = 2 ** 20;
 const [nodeMiB, minHeapMiB, maxHeapMiB] = [192, 64, 4096];
 /** Room for a few of V8's largest objects, which have 1 GiB. */
 const spareMiB = 4096;
+/** Other nodes of the process start their executors at about the same time, and the option belongs to all threads. */
+const restoreMs = 1000;
+let restoring: NodeJS.Timeout | undefined;
 
 /** Node's option for the size of heaps, or else half of the memory that the node leaves. */
 export function heapLimitBytes(): number {
@@ -26,11 +30,17 @@ export function withSpareHeap(start: (maxOldGenerationSizeMb: number) => Worker)
   if (option === undefined) return start(sizeMiB);
   // The option overrides the limit of each thread that begins while it is set.
   const setOption = (value: number): void => setFlagsFromString(`--max-old-space-size=${value}`);
+  const restore = (): void => {
+    clearTimeout(restoring);
+    restoring = setTimeout(() => setOption(option), restoreMs).unref();
+  };
+  clearTimeout(restoring);
   setOption(sizeMiB);
   try {
-    return start(sizeMiB);
-  } finally {
-    setTimeout(() => setOption(option), 1000).unref();
+    return start(sizeMiB).once("online", restore);
+  } catch (failure) {
+    restore();
+    throw failure;
   }
 }
 
