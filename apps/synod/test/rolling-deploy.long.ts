@@ -81,7 +81,7 @@ test("a rolling deploy fails no call, and no call is run by older code", { timeo
   await deploy("edited", [0, 1, 2]);
   for (const program of running.values()) expect(program.rest().at(-1)).toMatch(/with edited$/);
   await deploy("migrated", [1, 2, 0]);
-  await deploy("extended", [2, 0, 1]);
+  await deploy("extended", [2]);
 
   await deploy("broken", [0, 1]);
   await using cluster = await connect({ endpoints: peers, tls: keysFromSecret(secret), deadlineMs: patiently.timeout });

@@ -1,4 +1,4 @@
-import { newSecondStore, newStore } from "@synod/store/internal";
+import { encodeSetQuota, newSecondStore, newStore } from "@synod/store/internal";
 import { ByteReader, type ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
 import { readValue } from "../src/data/value-bytes.ts";
@@ -54,6 +54,20 @@ test("a machine keeps its version, and the inputs of its timers become values", 
   const timers = { last: 1, byId: new Map([[1, { at: expect.any(Number), command: "close", input: 3 }]]) };
   expect(adopt.mock.calls).toEqual([["lots", 2, [expect.objectContaining({ byId: expect.any(Map) }), timers], 5000]]);
   adopt.mockRestore();
+});
+
+test("converted machines count for the quota, and keep room to grow unless an operator has set it", () => {
+  const large = { ...lots, version: 1, previous: undefined, initial: () => ["x".repeat(2 ** 21)] };
+  const machine = new StoreWithMachines(newStore(), { ...withCode, earlierCode: () => large });
+  const wish = (isSet: boolean) => (command: ByteWriter) => encodeSetQuota(command, 2 ** 20, isSet);
+  for (const write of [wish(false), activate("lots", 0, 1), convert]) apply(machine, write);
+  const sizeBytes = machine.journals?.sizeBytes ?? 0;
+  expect(sizeBytes).toBeGreaterThan(2 ** 21);
+  for (const each of [machine, restored([bytesOf(machine)])]) {
+    expect(each.store.revisions?.quota).toMatchObject({ machineBytes: sizeBytes, sizeBytes: 2 * sizeBytes });
+    apply(each, wish(true));
+    expect(each.machineQuotaBytes).toBe(2 ** 20);
+  }
 });
 
 test("a snapshot that began before the conversion has the earlier state", () => {
