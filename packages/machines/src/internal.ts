@@ -43,4 +43,4 @@ export { outputOf } from "./standard-schema.ts";
 export { withoutMachines } from "./backup.ts";
 export { applyWrites } from "./data/writes.ts";
 export type { Roots } from "./executor/machine.ts";
-export { readClock, readItems, readReply, type Item } from "./journal/items.ts";
+export { endOfList, readClock, readItems, readReply, type Item } from "./journal/items.ts";

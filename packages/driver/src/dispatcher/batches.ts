@@ -1,5 +1,5 @@
 /** The batches of an executor that are not chosen yet, and the answers that wait for them. */
-import { encodeDue, encodePart, type BatchPart } from "@synod/machines/internal";
+import { encodeDue, encodePart, endOfList, type BatchPart } from "@synod/machines/internal";
 import type { Address } from "@synod/protocol";
 
 /** A batch is cut into parts of this size, so that each fits into a slot, and commands of the store come in between. */
@@ -66,6 +66,12 @@ export class Batches {
     if (last === undefined) then();
     else last.waiting.push(then);
   }
+
+  /** Calls back when the replica has all that is chosen now, which an empty batch proves. */
+  readonly whenCurrent = (then: () => void): void => {
+    this.add(endOfList);
+    this.whenChosen(then);
+  };
 
   /** The journals have applied the parts up to this one. */
   applied(part: number): void {

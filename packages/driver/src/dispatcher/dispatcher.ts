@@ -143,7 +143,7 @@ export class Dispatcher {
     if (leads && this.#batches === undefined) this.#claimEpoch();
     if (this.#batches !== undefined) {
       this.#batches.repeatIfDue();
-      this.#requests.admit(respond);
+      this.#requests.admit(respond, this.#batches.whenCurrent);
     }
     if (this.#turn === undefined) this.#giveTurn(leads);
     const turnAtMs = this.#turn === undefined && this.#batches?.isFull !== true ? this.#nextTurnMs : Infinity;

@@ -39,18 +39,20 @@ export class WaitingRequests {
     this.#sizeBytes += request.length;
   }
 
-  /** Only for the dispatcher in charge, because only its replica knows all requests that have run. */
-  admit(respond: Respond): void {
+  /**
+   * Only for the dispatcher in charge, because only its replica knows all requests that have run.
+   *
+   * @param whenCurrent calls back when the replica has all that is chosen now
+   */
+  admit(respond: Respond, whenCurrent: (then: () => void) => void): void {
+    const unknown: Uint8Array[] = [];
     for (const request of this.#arrived.splice(0)) {
       const header = headerOf(request);
-      const { session = 0, sequence = 0, client = 0 } = header ?? {};
-      const fate = header && admission(header, this.#replica.findSession(session), this.#next.get(session));
-      if (fate === "run") {
-        this.#admitted.push(request);
-        this.#next.set(session, sequence + 1);
-      } else this.#sizeBytes -= request.length;
-      if (fate instanceof Uint8Array) respond(client, fate);
+      // Another replica may have opened the session, in a slot that this one lacks.
+      if (header !== undefined && this.#replica.findSession(header.session) === undefined) unknown.push(request);
+      else this.#admit(request, header, respond);
     }
+    if (unknown.length > 0) whenCurrent(() => unknown.forEach((each) => this.#admit(each, headerOf(each), respond)));
   }
 
   get next(): readonly Uint8Array[] {
@@ -69,6 +71,16 @@ export class WaitingRequests {
   clear(): void {
     [this.#arrived, this.#admitted, this.#sizeBytes] = [[], [], 0];
     this.#next.clear();
+  }
+
+  #admit(request: Uint8Array, header: EntryHeader | undefined, respond: Respond): void {
+    const { session = 0, sequence = 0, client = 0 } = header ?? {};
+    const fate = header && admission(header, this.#replica.findSession(session), this.#next.get(session));
+    if (fate === "run") {
+      this.#admitted.push(request);
+      this.#next.set(session, sequence + 1);
+    } else this.#sizeBytes -= request.length;
+    if (fate instanceof Uint8Array) respond(client, fate);
   }
 }
 
