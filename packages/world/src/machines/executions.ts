@@ -3,6 +3,7 @@
  * that lead to it. It checks that an epoch has one executor, and that no answer leaves before its state is chosen.
  */
 import {
+  endOfList,
   readCount,
   readReply,
   ReplyReader,
@@ -61,6 +62,7 @@ export class Executions {
   readonly #epochs = new Map<number, { readonly executor: object; waiting: (TakenTurn & Seen)[]; last?: Seen }>();
   /** The slot of each chosen batch. */
   readonly #slots: number[] = [];
+  readonly #rebasedSlots = new Set<number>();
   /** The queries of each read, by client and sequence. */
   readonly #reads = new Map<string, readonly Uint8Array[]>();
   readonly #answers = new WeakMap<Uint8Array, Seen>();
@@ -100,7 +102,8 @@ export class Executions {
   /** Takes the next chosen command that was due. Returns the requests that take effect with it. */
   readonly chosen = (slot: number, command: Uint8Array): readonly ExecutedRequest[] => {
     const bytes = this.#batches.take(command);
-    if (bytes === undefined) return [];
+    // An empty batch is the dispatcher's own.
+    if (bytes === undefined || sameValue(bytes, endOfList)) return [];
     const taken = this.#epochs.get(this.#batches.epoch)?.waiting.shift();
     if (taken === undefined || !sameValue(taken.result.batch, bytes)) {
       this.#report("executors", `slot ${slot} completes a batch that is not the next one of the executor in charge`);
@@ -120,7 +123,7 @@ export class Executions {
       }),
     );
     for (const call of calls) this.#gave(number, call);
-    if (items.some(({ kind }) => kind === "rebased")) this.#reached.count("bases-rewritten");
+    if (items.some(({ kind }) => kind === "rebased")) this.#rebasedSlots.add(slot);
     this.#judge.chosen({ slot, items, runs: taken.runs, calls });
     load(items, this.machines);
     return requests;
@@ -141,6 +144,10 @@ export class Executions {
     }
   }
 
+  hasNewBase(slot: number): boolean {
+    return this.#rebasedSlots.has(slot);
+  }
+
   /** The journals of a node that has applied a slot. */
   holds(node: number, slot: number, items: readonly Uint8Array[]): void {
     this.#judge.holds?.(this.#stateAt(slot), node, items);
@@ -149,6 +156,7 @@ export class Executions {
   finish(): void {
     const lost = [...this.#epochs.values()].reduce((sum, { waiting }) => sum + waiting.length, 0);
     if (lost > 0) this.#reached.count("batches-undone", lost);
+    if (this.#rebasedSlots.size > 0) this.#reached.count("bases-rewritten", this.#rebasedSlots.size);
   }
 
   #stateAt(slot: number): number {

@@ -48,7 +48,7 @@ const followerChance = 0.3;
 /** Much smaller than on real nodes, so that short runs have batches of several parts. Each fits into the smallest queue of a leader. */
 const partSizes = [200, 1000, 1900];
 const largePieceBytes = 100_000;
-/** After multiples of this slot, the journals of a replica are loaded. */
+/** After multiples of this slot, and after each new base, the journals of a replica are loaded. */
 const loadedSlots = 32;
 
 export function hostingCast(setting: Setting, hosting: Hosting): HostingCast {
@@ -143,7 +143,7 @@ class Nodes {
         newDispatcher: (parts) => this.#newDispatcher(parts, options, life),
         applied: (slot, value) => {
           options.applied?.(slot, value);
-          if (slot % loadedSlots === 0) this.#load(node);
+          if (slot % loadedSlots === 0 || this.#hosting.executions.hasNewBase(slot)) this.#load(node);
         },
         members: (members) => (known.members = members),
         machineFailed: (failure) => this.#hosting.failed(node, failure),
