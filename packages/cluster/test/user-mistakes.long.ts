@@ -21,7 +21,7 @@ test("a promise that a command leaves behind is reported, and changes nothing", 
   await client.addLater(undefined, patient);
   await vi.waitFor(() => expect(notices).toHaveLength(2), soon);
   expect(notices[0]).toMatch(/^node 1 learner: a machine started work .* RangeError: negative, at check .*unawaited/);
-  expect(notices[1]).toContain("belongs to a command that has ended");
+  expect(notices[1]).toContain("belongs to a call that has ended");
   expect(await client.add(4, patient)).toBe(1);
 });
 

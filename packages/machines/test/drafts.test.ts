@@ -184,7 +184,7 @@ test("a view that outlives its command refuses writes, and a later command store
     () => map.clear(),
     () => set.add(0),
   ])
-    expect(write).toThrow("belongs to a command that has ended");
+    expect(write).toThrow("belongs to a call that has ended");
   const ofQuery = viewOf(kept).shared;
   ofQuery.count = 9;
   run(kept, (state) => [state.list.push(shared, ofQuery), state.set.delete(shared), (state.shared.count = 2)]);

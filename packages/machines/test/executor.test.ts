@@ -132,3 +132,26 @@ test.each([
   expect(items.slice(items.lastIndexOf("rebase")).join()).toMatch(/piece.*writes.*piece.*rebased/);
   check();
 });
+
+test("a part of the state that a query or a failed command has kept refuses writes, which would be lost", () => {
+  let kept = { count: 0 };
+  const { command, query } = oneExecutor(
+    defineMachine(import.meta, {
+      name: "keeper",
+      version: 1,
+      initial: () => ({ count: 0 }),
+      commands: {
+        count: () => (kept.count += 1),
+        fail(state) {
+          kept = state;
+          throw new Error("failed");
+        },
+      },
+      queries: { keep: (state) => (kept = state) },
+    }),
+  );
+  query("keep");
+  expect(() => command("count")).toThrow("belongs to a call that has ended");
+  expect(() => command("fail")).toThrow("failed");
+  expect(() => command("count")).toThrow("belongs to a call that has ended");
+});

@@ -43,7 +43,7 @@ export class Change implements Drafts {
    */
   write(writer: ByteWriter): number {
     this.requireOpen();
-    this.#isOpen = false;
+    this.close();
     const start = writer.length;
     const record = new RecordWriter(writer, this);
     try {
@@ -53,6 +53,11 @@ export class Change implements Drafts {
       writer.truncate(start);
       throw failure;
     }
+  }
+
+  /** From now on the views refuse writes, which would be lost. */
+  close(): void {
+    this.#isOpen = false;
   }
 
   view(value: unknown, parent: Draft | undefined, key: unknown): unknown {
@@ -67,9 +72,7 @@ export class Change implements Drafts {
 
   requireOpen(): void {
     if (this.#isOpen) return;
-    throw new TypeError(
-      "this part of the state belongs to a command that has ended; keep none in a variable outside it",
-    );
+    throw new TypeError("this part of the state belongs to a call that has ended; keep none in a variable outside it");
   }
 
   draftOf(view: object): Draft | undefined {

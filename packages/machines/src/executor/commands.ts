@@ -44,6 +44,9 @@ export class Commands {
         input,
         this.#contextOf(running),
       ]);
+    } catch (failure) {
+      transaction.abandon();
+      throw failure;
     } finally {
       this.#transaction = outer;
     }

@@ -196,17 +196,18 @@ export class Queries {
   }
 
   #run({ code, data }: Running, { name, bytes, inputAt }: Query, reply: ByteWriter): void {
-    const start = reply.length;
+    const [start, change] = [reply.length, new Change(data.roots)];
     try {
       this.#steps.run([stepKind.query, crc32c(bytes), bytes.length], code.name, name, () => {
         if (name === readyQuery) return writeAnswer(reply, undefined);
-        const [state, input] = [new Change(data.roots).root(0), readValue(new ByteReader(bytes, inputAt))];
+        const [state, input] = [change.root(0), readValue(new ByteReader(bytes, inputAt))];
         writeAnswer(reply, callFunction(code, "query", name, [state, input, this.#context]));
       });
     } catch (thrown) {
       reply.truncate(start);
       writeError(reply, thrown, code);
     }
+    change.close();
   }
 
   #forget(nowMs: number): void {

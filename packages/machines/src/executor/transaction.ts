@@ -52,6 +52,11 @@ export class Transaction {
     };
   }
 
+  /** Ends it without an effect. */
+  abandon(): void {
+    for (const { change } of this.#changes) change.close();
+  }
+
   /** Passes the changes to the calling command. @throws TypeError like `prepare` */
   commitTo(outer: Transaction): void {
     const written = this.#changes.map((own) => {
