@@ -55,6 +55,14 @@ describe("a call that does not end", () => {
     expect([lock.isHeld, (await cluster.status()).leader]).toEqual([true, leader]);
   });
 
+  test("work that it has left behind stops no later call", async () => {
+    await using cluster = await start({ callLimitMs: 1500 });
+    const client = cluster.clientOf(careless);
+    await client.poll(undefined, patient);
+    const order = await client.order(undefined, patient);
+    expect([...(await client.orders(undefined, patient))]).toEqual([order]);
+  });
+
   test("the store answers meanwhile", async () => {
     await using cluster = await start({ callLimitMs: 600_000 });
     const failing = cluster.clientOf(careless).loop(undefined, { deadlineMs: 500 });

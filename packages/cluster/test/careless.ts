@@ -44,6 +44,11 @@ export const careless = defineMachine(import.meta, {
       state.orders.clear();
       spin();
     },
+    poll(state) {
+      void (async () => {
+        while (state.orders.size === 0) await Promise.resolve();
+      })();
+    },
     recurse: (state) => (state.orders.clear(), descend(0)),
     exit: (state) => (state.orders.clear(), process.exit(3)),
     count: (state, word: string) => ++(state.words[word] ??= { count: 0 }).count,

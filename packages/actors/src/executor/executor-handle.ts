@@ -9,10 +9,12 @@ import type { DefinitionsModule } from "../control.ts";
 import { startWorker } from "../worker-script.ts";
 import { framesOf } from "./frames.ts";
 import { heapLimitBytes, withSpareHeap } from "./limits.ts";
-import { progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
+import { betweenTurns, progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
 
 /** `initial` and `migrate` may take this many times as long, and as much memory, because a migration holds several copies of a state. */
 const beginFactors = { time: 12, memory: 2 };
+/** A thread may also be busy between two turns because it collects garbage. */
+const minBetweenMs = 2000;
 /** Looks are counted in place of time, so that a process that was paused aborts nothing. */
 const lookMs = 20;
 /** A heap above its limit is blamed on a step only if it has grown by this share of the limit during that step. */
@@ -101,7 +103,7 @@ export class ExecutorHandle implements ExecutorLink {
       startWorker(script, { ...options, resourceLimits: { ...resourceLimits, maxOldGenerationSizeMb } }),
     );
     const thread = { worker, port, progress };
-    [this.#least, this.#isMeasuring] = [{ count: 0, bytes: 0 }, false];
+    [this.#seen, this.#least, this.#isMeasuring] = [{ count: 0, forMs: 0 }, { count: 0, bytes: 0 }, false];
     thread.worker.on("error", (failure) => {
       if (errorCode(failure) === "ERR_WORKER_OUT_OF_MEMORY") return this.#end(thread, "memory", "it ran out of memory");
       this.#starting?.reject(failure);
@@ -131,13 +133,19 @@ export class ExecutorHandle implements ExecutorLink {
       return void (clearInterval(this.#looking), (this.#looking = undefined));
     const [count = 0, kind = stepKind.none] = thread.progress;
     const forMs = count === this.#seen.count ? this.#seen.forMs + lookMs : 0;
-    const limitMs = this.#options.callLimitMs * (kind === stepKind.begin ? beginFactors.time : 1);
+    const limitMs = this.#limitMsOf(kind);
     const isOverdue = forMs >= limitMs && this.#seen.forMs < limitMs;
     this.#seen = { count, forMs };
     if (kind === stepKind.none) return;
     if (isOverdue) void this.#abort(thread, count, limitMs);
     if (!this.#isMeasuring)
       void this.#measure(thread, count, this.#heapBytes * (kind === stepKind.begin ? beginFactors.memory : 1));
+  }
+
+  #limitMsOf(kind: number): number {
+    const { callLimitMs } = this.#options;
+    if (kind === betweenTurns) return Math.max(callLimitMs, minBetweenMs);
+    return kind === stepKind.begin ? beginFactors.time * callLimitMs : callLimitMs;
   }
 
   async #measure(thread: Thread, count: number, limitBytes: number): Promise<void> {
@@ -156,7 +164,8 @@ export class ExecutorHandle implements ExecutorLink {
   async #abort(thread: Thread, count: number, limitMs: number): Promise<void> {
     const frames = await framesOf(thread.worker);
     if (thread.progress[progressField.count] !== count) return;
-    this.#end(thread, "time", `it ran for more than ${limitMs} ms (callLimitMs)`, frames);
+    const what = thread.progress[progressField.isRunning] === betweenTurns ? "work that a call had left behind" : "it";
+    this.#end(thread, "time", `${what} ran for more than ${limitMs} ms (callLimitMs)`, frames);
   }
 
   #end(thread: Thread | undefined, reason: Abort["reason"], detail: string, frames = ""): void {

@@ -3,13 +3,18 @@ import { Executor, messageOf, stepKind, type Turn } from "@synod/machines/intern
 import { performance } from "node:perf_hooks";
 import { workerData } from "node:worker_threads";
 import { importDefinitions } from "../definitions.ts";
-import { progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
+import { betweenTurns, progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
 
 /** The objects of machines may take this share of the heap. The rest is for the drafts of a large command, a new base, and a migration. */
 const heapShare = 1 / 4;
 
 const { modules, port, progress, heapBytes }: ExecutorSettings = workerData;
 const tell = (message: ExecutorMessage): void => port.postMessage(message);
+
+function runs(kind: number): void {
+  progress[progressField.count] = (progress[progressField.count] ?? 0) + 1;
+  progress[progressField.isRunning] = kind;
+}
 
 const executor = new Executor(await importDefinitions(modules), {
   // The user's module may replace these.
@@ -18,8 +23,7 @@ const executor = new Executor(await importDefinitions(modules), {
   random: Math.random,
   heapBytes: heapBytes * heapShare,
   enter(kind, first, second) {
-    progress[progressField.count] = (progress[progressField.count] ?? 0) + 1;
-    progress[progressField.isRunning] = kind;
+    runs(kind);
     if (kind === stepKind.none) return;
     progress[progressField.step] = kind;
     progress[progressField.step + 1] = first;
@@ -45,9 +49,11 @@ function reportStray(failure: unknown): void {
 process.on("uncaughtException", reportStray).on("unhandledRejection", reportStray);
 port.on("message", (turn: Turn) => {
   try {
+    runs(stepKind.none);
     const result = executor.turn(turn);
     progress[progressField.step] = stepKind.none;
     port.postMessage({ result } satisfies ExecutorMessage, [result.batch.buffer as ArrayBuffer]);
+    runs(betweenTurns);
   } catch (failure) {
     tell({ failure });
   }

@@ -16,6 +16,9 @@ export interface ExecutorSettings {
 /** How often a step has begun or ended; whether one runs; and the three numbers of this turn's last step. */
 export const progressField = { count: 0, isRunning: 1, step: 2, end: 5 } as const;
 
+/** In place of the kind of the step that runs. Only work that a call has left behind keeps the thread busy then. */
+export const betweenTurns = -1;
+
 export type ExecutorMessage =
   /** It has imported the modules. */
   | { readonly code: readonly Need[] }
