@@ -58,7 +58,6 @@ const restartMs = 1000;
 const idleMs = 60_000;
 /** Timers follow the wall clock, which may jump ahead of the clock that measures a wait. */
 const maxWaitMs = 1000;
-const maxAborts = 100;
 /** The learner's other requests to its proposer have lower numbers. */
 const firstSequence = 2 ** 40;
 
@@ -78,6 +77,7 @@ export class Dispatcher {
   /** The turn that the executor has, and whether it may have machines. */
   #turn: { isWanted: boolean } | undefined;
   #hasData = false;
+  /** At most one for each step of a turn. If one were missing, that turn would never end. */
   #aborts: readonly Abort[] = [];
   /** When the executor wants a turn, and before when it gets none. */
   #wakeAtMs = Infinity;
@@ -289,7 +289,7 @@ export class Dispatcher {
     const { notify, nowMs, executor } = this.#options;
     this.#unload();
     this.#hasData = false;
-    if (abort.step !== undefined) return void (this.#aborts = [...this.#aborts.slice(-maxAborts), abort]);
+    if (abort.step !== undefined) return void (this.#aborts = [...this.#aborts, abort]);
     notify(`the executor of machines and queues has ended, and starts again: ${abort.detail}`);
     const [need] = executor.code;
     if (this.#batches !== undefined && need !== undefined) this.#seek(need);

@@ -1,5 +1,5 @@
 import { Dispatcher, type ExecutorLink } from "@synod/driver/internal";
-import type { Turn } from "@synod/machines/internal";
+import { stepKind, type Turn } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import type { HostingParts } from "../../src/machines/hosting.ts";
 import { machineCast } from "../../src/machines/machine-cast.ts";
@@ -40,4 +40,18 @@ test.for<[string, Parameters<typeof withTurns>[0], string]>([
   ["runs a request twice", (turn) => ({ ...turn, requests: [...turn.requests, ...turn.requests] }), "once"],
 ])("the checkers find an executor that %s", ([, change, checker]) => {
   expect(runOf({ seed: 1, faults: ["none"] }, withTurns(change)).violation?.checker).toBe(checker);
+});
+
+test("a turn ends although hundreds of its steps end their executors", () => {
+  let hasEnded = false;
+  const dispatcher: HostingParts["dispatcher"] = (options) => {
+    const run: ExecutorLink["run"] = (turn, done) => {
+      const { length } = turn.aborts;
+      if ((hasEnded ||= length === 200)) return options.executor.run(turn, done);
+      options.after(1, () => done({ step: [stepKind.query, length, 0], reason: "time", detail: "", frames: "" }));
+    };
+    return new Dispatcher({ ...options, executor: { code: options.executor.code, run } });
+  };
+  expect(runOf({ seed: 1, faults: ["none"] }, { dispatcher }).violation).toBeUndefined();
+  expect(hasEnded).toBe(true);
 });
