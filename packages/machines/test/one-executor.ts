@@ -5,7 +5,7 @@ import { ByteReader } from "@synod/wire";
 import type { MachineDefinition } from "../src/defined/definition.ts";
 import { askedOnce, encodeCommand, encodeQuery, readOutcome, readQueryReply } from "../src/executor/calls.ts";
 import { TestNode, type TestTurn } from "../src/executor/test-node.ts";
-import type { Read } from "../src/executor/turn.ts";
+import type { Abort, Read } from "../src/executor/turn.ts";
 import { readItems, type ItemKind } from "../src/journal/items.ts";
 
 const client = addressOf("client", 7);
@@ -16,8 +16,12 @@ export function oneExecutor(definition: MachineDefinition) {
   const node = new TestNode([definition], { wallClock: () => clocks.wallMs, nowMs: () => clocks.steadyMs }, Infinity);
   /** The kinds of all items in its batches. */
   const items: ItemKind[] = [];
-  const turn = (requests: readonly Uint8Array[] = [], reads: readonly Read[] = []): TestTurn => {
-    const result = node.turn({ requests, reads });
+  const turn = (
+    requests: readonly Uint8Array[] = [],
+    reads: readonly Read[] = [],
+    aborts: readonly Abort[] = [],
+  ): TestTurn => {
+    const result = node.turn({ requests, reads, aborts });
     if (result.batch.length > 0) for (const { kind } of readItems(new PartsReader([result.batch]))) items.push(kind);
     return result;
   };
@@ -29,9 +33,9 @@ export function oneExecutor(definition: MachineDefinition) {
     numberRead(query, sequence, isUrgent);
     return { client, query };
   };
-  const request = (name: string, input?: unknown): Uint8Array => {
+  const request = (name: string, input?: unknown, numbers = { session: 1, sequence: 1 }): Uint8Array => {
     const commands = new RequestWriter();
-    commands.begin({ client, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 });
+    commands.begin({ client, replyTo: 1, ...numbers, acknowledged: 1 });
     commands.add((writer) => encodeCommand(writer, { machine, version, name, input }));
     return commands.take();
   };

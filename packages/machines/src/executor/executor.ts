@@ -44,7 +44,7 @@ export class Executor {
   /** @param code the machines of the user */
   constructor(code: readonly MachineDefinition[], host: ExecutorHost) {
     const notify = (notice: string): void => void (this.#notices.length < maxNotices && this.#notices.push(notice));
-    const [clock, steps] = [new Clock(host), new Steps(host)];
+    const [clock, steps] = [new Clock(host), new Steps(host, notify)];
     const machines = new Machines([...builtInMachines, ...code], steps, this.#batch, notify);
     const [commands, quota] = [new Commands(machines, clock, host.random), new Quota(machines, host.heapBytes)];
     [this.#host, this.#clock, this.#steps, this.#machines, this.#quota] = [host, clock, steps, machines, quota];
@@ -118,11 +118,14 @@ export class Executor {
   /** Returns how many it has taken before the slice ended, or `take` returned false. */
   #slice<Work>(work: Iterable<Work>, take: (each: Work) => boolean): number {
     const [endMs, endBytes] = [this.#host.nowMs() + sliceMs, this.#batch.length + sliceBytes];
+    const { abortedCount } = this.#steps;
     let count = 0;
     for (const each of work) {
       if (!take(each)) break;
       count += 1;
       if (this.#host.nowMs() >= endMs || this.#batch.length >= endBytes || count >= maxSliceCount) break;
+      // The next step is likely to be aborted too, which would undo this turn again.
+      if (this.#steps.abortedCount > abortedCount) break;
     }
     return count;
   }

@@ -13,7 +13,7 @@ import { timerShare, type Quota } from "./quota.ts";
 import { replyWith } from "./replies.ts";
 import type { Steps } from "./steps.ts";
 import { Transaction } from "./transaction.ts";
-import { stepKind, type Step } from "./turn.ts";
+import { commandStep, stepKind, type Step } from "./turn.ts";
 
 /** A command, the name of a machine to remove, or why the bytes are neither. */
 export type Call = MachineCall | string | DecodeError;
@@ -73,9 +73,8 @@ export class Requests {
   run({ header, calls }: Request, batch: ByteWriter): void {
     const { session, sequence, count } = header;
     const reply = this.#reply;
-    const request = session * 2 ** 20 + (sequence % 2 ** 20);
     beginDone(reply, session, sequence, count);
-    calls.forEach((call, index) => replyWith(reply, () => this.#call(call, [stepKind.command, request, index])));
+    calls.forEach((call, index) => replyWith(reply, () => this.#call(call, commandStep(session, sequence, index))));
     writeReply(batch, header, reply.view());
   }
 

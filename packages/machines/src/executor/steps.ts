@@ -9,18 +9,27 @@ const noStep: Step = [stepKind.none, 0, 0];
 
 export class Steps {
   readonly #host: ExecutorHost;
+  readonly #notify: (notice: string) => void;
   #aborts: readonly Abort[] = [];
-  #queriesFailUntilMs = 0;
+  #forgetsAtMs = 0;
   #present = noStep;
+  /** The aborts whose steps have failed here. */
+  readonly #met = new Set<Abort>();
 
-  constructor(host: ExecutorHost) {
+  constructor(host: ExecutorHost, notify: (notice: string) => void) {
     this.#host = host;
+    this.#notify = notify;
   }
 
+  /** Grows when a step fails that has ended an executor. */
+  get abortedCount(): number {
+    return this.#met.size;
+  }
+
+  /** Called only before a turn. If a slow turn forgot an abort, it would run that step again, and never end. */
   remember(aborts: readonly Abort[]): void {
-    if (aborts.length === 0) return;
-    this.#aborts = aborts;
-    this.#queriesFailUntilMs = this.#host.nowMs() + rememberedMs;
+    if (aborts.length > 0) [this.#aborts, this.#forgetsAtMs] = [aborts, this.#host.nowMs() + rememberedMs];
+    else if (this.#host.nowMs() > this.#forgetsAtMs) this.#aborts = [];
   }
 
   /**
@@ -29,7 +38,7 @@ export class Steps {
    */
   run<Result>(step: Step, machine: string, call: string, work: () => Result): Result {
     const abort = this.#aborts.length === 0 ? undefined : this.#abortOf(step);
-    if (abort !== undefined) throw new CallAborted({ machine, call, ...abort });
+    if (abort !== undefined) throw this.#failureOf(abort, machine, call);
     const outer = this.#present;
     this.#enter(step);
     try {
@@ -48,8 +57,16 @@ export class Steps {
     this.#host.enter(step[0], step[1], step[2]);
   }
 
+  /** Its caller has often stopped waiting, so the log gets it too. */
+  #failureOf(abort: Abort, machine: string, call: string): CallAborted {
+    const failure = new CallAborted({ machine, call, ...abort });
+    const [frame = ""] = abort.frames.trim().split("\n");
+    if (!this.#met.has(abort)) this.#notify(`${failure.message} ${frame}`.trim());
+    this.#met.add(abort);
+    return failure;
+  }
+
   #abortOf(step: Step): Abort | undefined {
-    if (step[0] === stepKind.query && this.#host.nowMs() > this.#queriesFailUntilMs) return undefined;
     return this.#aborts.find((abort) => abort.step?.every((number, index) => number === step[index]));
   }
 }

@@ -33,11 +33,11 @@ export class TestNode {
     [this.#executor, this.#isFresh] = [this.#takeCharge(machines), true];
   }
 
-  turn({ requests, reads }: Pick<Turn, "requests" | "reads">): TestTurn {
+  turn({ requests, reads, aborts = [] }: Pick<Turn, "requests" | "reads"> & Partial<Pick<Turn, "aborts">>): TestTurn {
     const [journals, isFresh] = [this.journals, this.#isFresh];
     const { epoch } = journals;
     const feed = { isFresh, feed: isFresh ? journals.items : [], isFed: true };
-    const terms = { epoch, quotaBytes: this.#quotaBytes, unmet: this.#unmet, aborts: [] };
+    const terms = { epoch, quotaBytes: this.#quotaBytes, unmet: this.#unmet, aborts };
     const result = this.#executor.turn({ ...feed, ...terms, requests, reads });
     const { batch: bytes, lacks } = result;
     this.#isFresh = false;

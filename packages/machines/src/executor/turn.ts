@@ -73,3 +73,8 @@ export interface ExecutorHost {
 }
 
 export const stepKind = { none: 0, command: 1, query: 2, timer: 3, begin: 4 } as const;
+
+/** The session needs a number of its own, because it is near 10 ** 14 after a restore. */
+export function commandStep(session: number, sequence: number, index: number): Step {
+  return [stepKind.command, session, (sequence % 2 ** 28) * 2 ** 24 + index];
+}

@@ -3,11 +3,11 @@
  * that lead to it. It checks that an epoch has one executor, and that no answer leaves before its state is chosen.
  */
 import {
+  commandStep,
   endOfList,
   readCount,
   readReply,
   ReplyReader,
-  stepKind,
   type Item,
   type Roots,
   type Step,
@@ -113,7 +113,7 @@ export class Executions {
     const requests = requestsOf(taken, items);
     const calls = requests.flatMap(({ session, sequence, commands, replies }) =>
       commands.map((call, index) => {
-        const step: Step = [stepKind.command, session * 2 ** 20 + sequence, index];
+        const step = commandStep(session, sequence, index);
         return {
           bytes: call,
           reply: replies[index],
