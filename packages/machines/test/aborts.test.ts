@@ -31,7 +31,7 @@ const ofRequest = abortOf(commandStep(1, 1, 0));
 test("an aborted query does not run again after a slow command in its turn", () => {
   const { turn, request, read, runs } = start();
   const asked = read("ask", undefined);
-  const bytes = readAsked(asked)!.queries[0]!.bytes;
+  const bytes = readAsked(asked)?.queries[0]?.bytes ?? new Uint8Array(0);
   const result = turn([request("slow")], [asked], [abortOf([stepKind.query, crc32c(bytes), bytes.length])]);
   expect(runs).toEqual([]);
   expect(() => answersOf(result)).toThrow("ask of the machine loops was aborted");
