@@ -22,7 +22,7 @@ export function codeFacts(code: readonly Need[]): NodeFacts {
 
 export class Successors {
   readonly #options: SuccessorsOptions;
-  #unmet: readonly (Need & { readonly untilMs: number })[] = [];
+  #unmet: readonly (Need & { untilMs: number })[] = [];
   /** The first and the last attempt of the present handover. */
   #attempts = { firstMs: -Infinity, lastMs: -Infinity };
 
@@ -54,6 +54,8 @@ export class Successors {
     if (able.length > 0) this.#attempts = { firstMs: nowMs - lastMs > patienceMs / 2 ? nowMs : firstMs, lastMs: nowMs };
     const hasFailed = able.length > 0 && nowMs - this.#attempts.firstMs > patienceMs;
     if (able.length > 0 && !hasFailed) return Number(able[Math.floor(random() * able.length)]?.["node"]);
+    // A request waits until all its needs are unmet at once, and finds one of them in each turn.
+    for (const earlier of this.#unmet) earlier.untilMs = Math.max(earlier.untilMs, nowMs + unmetMs);
     this.#unmet = [...this.#unmet.slice(-maxUnmet), { ...need, untilMs: nowMs + (hasFailed ? patienceMs : unmetMs) }];
     return undefined;
   }
