@@ -119,7 +119,9 @@ class Nodes {
     session: (options) => {
       const session = new Session(options);
       const isOfStore = this.#setting.workload === undefined;
-      return isOfStore || options.random() < followerChance ? session : session.stayAtLeader();
+      return isOfStore || this.#setting.randomness.stream("follower", options.client).chance(followerChance)
+        ? session
+        : session.stayAtLeader();
     },
     machine: (store, node) => {
       const { newMachine = (own, host) => new StoreWithMachines(own, host) } = this.#hosting;
