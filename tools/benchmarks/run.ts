@@ -6,6 +6,7 @@ import { parseArgs } from "node:util";
 import { backups } from "./backups.ts";
 import { etcdLoads } from "./etcd-loads.ts";
 import { largeStore } from "./large-store.ts";
+import { machines } from "./machines.ts";
 import { ownClient } from "./own-client.ts";
 import { writeFigures } from "./page.ts";
 import { placementsBeside } from "./placements.ts";
@@ -21,6 +22,7 @@ const sections: Readonly<Record<string, () => Promise<readonly string[]>>> = {
   "large-store": largeStore,
   "own-client": ownClient,
   placements: () => placementsBeside(values["all-libraries"] === true),
+  machines,
   protocols: allProtocols,
   multicast,
   backups,
