@@ -26,17 +26,17 @@ test("the clock and random ids are the same after a failover and a crash", async
 
 test("an edited command leaves the past as it was, and needs no new version", async () => {
   const data = newFolder();
-  const first = await start({ data, machines: [shop!] });
-  await first.clientOf(shop!).buy();
-  await using second = await start({ data: await crashed(first, data), machines: [editedShop!] });
-  await second.clientOf(editedShop!).buy();
-  expect(await second.clientOf(editedShop!).paid()).toEqual([5000, 5150]);
+  const first = await start({ data, machines: [shop] });
+  await first.clientOf(shop).buy();
+  await using second = await start({ data: await crashed(first, data), machines: [editedShop] });
+  await second.clientOf(editedShop).buy();
+  expect(await second.clientOf(editedShop).paid()).toEqual([5000, 5150]);
 });
 
 describe("a call that does not end", () => {
   test.each([
-    ["loop", "time", /at spin \(.*careless\.ts/],
-    ["endless", "time", /at spin \(.*careless\.ts/],
+    ["loop", "time", /at (spin|loop) \(.*careless\.ts/],
+    ["endless", "time", /at (spin|endless) \(.*careless\.ts/],
     ["recurse", "stack", /at descend \(.*careless\.ts/],
     ["exit", "exit", /ended its thread with the code 3/],
   ] as const)("%s fails alone", async (call, reason, stack) => {
@@ -61,6 +61,16 @@ describe("a call that does not end", () => {
     await client.poll(undefined, patient);
     const order = await client.order(undefined, patient);
     expect([...(await client.orders(undefined, patient))]).toEqual([order]);
+  });
+
+  test("a thousand of them, which their callers give up, stop the other calls only briefly", async () => {
+    await using cluster = await start({ callLimitMs: 1000 });
+    const client = cluster.clientOf(careless);
+    for (let request = 0; request < 20; request++) {
+      await Promise.allSettled(Array.from({ length: 50 }, () => client.loop(undefined, { deadlineMs: 30 })));
+    }
+    await client.order(undefined, { deadlineMs: 20_000 });
+    expect((await client.orders()).size).toBe(1);
   });
 
   test("the store answers meanwhile", async () => {

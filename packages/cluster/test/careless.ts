@@ -76,13 +76,14 @@ export const careless = defineMachine(import.meta, {
 
 const slowRuns: string[] = [];
 
-/** The same machine before and after its author has edited a command. */
-export const [shop, editedShop] = [5000, 5150].map((cents) =>
+const shopWith = (cents: number) =>
   defineMachine(import.meta, {
     name: "shop",
     version: 1,
     initial: (): number[] => [],
     commands: { buy: (state) => (state.push(cents), cents) },
     queries: { paid: (state) => state },
-  }),
-);
+  });
+
+/** The same machine before and after its author has edited a command. */
+export const [shop, editedShop] = [shopWith(5000), shopWith(5150)];

@@ -280,6 +280,8 @@ export class Dispatcher {
     // It may have taken charge during the turn.
     if (wakeInMs < Infinity) this.#wakeAtMs = Math.min(this.#wakeAtMs, nowMs() + Math.min(wakeInMs, maxWaitMs));
     this.#limitBytes = limitBytes;
+    // Most of their callers have given up meanwhile, and more of these calls may be endless.
+    if (isFed && this.#aborts.some(({ reason }) => reason === "time")) this.#requests.dropAdmitted();
     if (isFed) this.#aborts = [];
     for (const notice of notices) notify(notice);
     for (const need of lacks) this.#seek(need);

@@ -63,6 +63,15 @@ export class WaitingRequests {
     for (const { length } of this.#admitted.splice(0, count)) this.#sizeBytes -= length;
   }
 
+  /** Drops those that wait for their turn. Clients repeat the ones that they still want. */
+  dropAdmitted(): void {
+    for (const request of this.#admitted.toReversed()) {
+      const { session = 0, sequence = 0 } = headerOf(request) ?? {};
+      this.#next.set(session, sequence);
+    }
+    this.taken(this.#admitted.length);
+  }
+
   tidy(): void {
     for (const [id, next] of this.#next)
       if ((this.#replica.findSession(id)?.next ?? next) >= next) this.#next.delete(id);

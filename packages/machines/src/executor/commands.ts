@@ -31,8 +31,12 @@ export class Commands {
   run(transaction: Transaction, running: Running, name: string, input: unknown): unknown {
     [this.#now, this.#refusal] = [this.#clock.read(), undefined];
     const answer = this.#within(transaction, running, name, input);
-    if (this.#refusal !== undefined) throw this.#refusal;
+    this.#requireNoRefusal();
     return answer;
+  }
+
+  #requireNoRefusal(): void {
+    if (this.#refusal !== undefined) throw this.#refusal;
   }
 
   #within(transaction: Transaction, running: Running, name: string, input: unknown): unknown {

@@ -2,6 +2,7 @@
 import { beginDone, EntryHeader, messageOf, RefusalError, utf8, utf8Text } from "@synod/replica/internal";
 import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
 import { readValue } from "../data/value-bytes.ts";
+import { CallAborted } from "../defined/errors.ts";
 import { encodeData } from "../jobs/job-data.ts";
 import { queues, timerQueueOf } from "../jobs/queues.ts";
 import { writeReply } from "../journal/items.ts";
@@ -53,6 +54,8 @@ function readCall(call: ByteReader): Call {
   }
 }
 
+const maxOverdue = 2;
+
 export interface RequestParts {
   readonly machines: Machines;
   readonly commands: Commands;
@@ -64,6 +67,8 @@ export interface RequestParts {
 export class Requests {
   readonly #parts: RequestParts;
   readonly #reply = new ByteWriter();
+  /** The calls of this request that have exceeded the time limit. */
+  #overdue: MachineCall[] = [];
 
   constructor(parts: RequestParts) {
     this.#parts = parts;
@@ -74,6 +79,7 @@ export class Requests {
     const { session, sequence, count } = header;
     const reply = this.#reply;
     beginDone(reply, session, sequence, count);
+    this.#overdue = [];
     calls.forEach((call, index) => replyWith(reply, () => this.#call(call, commandStep(session, sequence, index))));
     writeReply(batch, header, reply.view());
   }
@@ -113,6 +119,7 @@ export class Requests {
     if (call instanceof DecodeError) throw call;
     if (typeof call === "string") return writeAnswer(reply, machines.remove(call));
     const { machine, name, input } = call;
+    if (this.#overdue.length > 0) this.#refuseIfEndless(call);
     const [running, start] = [machines.require(call), reply.length];
     let commit: () => void;
     try {
@@ -123,9 +130,18 @@ export class Requests {
       });
     } catch (thrown) {
       reply.truncate(start);
+      if (thrown instanceof CallAborted && thrown.reason === "time") this.#overdue.push(call);
       return writeError(reply, thrown, running.code);
     }
     commit();
+  }
+
+  /** A request may have a thousand calls of one command, and each would stop all machines for the whole time limit. */
+  #refuseIfEndless({ machine, name }: MachineCall): void {
+    if (this.#overdue.filter((each) => each.machine === machine && each.name === name).length < maxOverdue) return;
+    throw new RefusalError(
+      `${name} of the machine ${machine} was not run, because ${maxOverdue} calls of it just before did not end`,
+    );
   }
 
   #prepare(transaction: Transaction, machine: string, command: string, share: number): () => void {
