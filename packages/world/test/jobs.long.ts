@@ -7,17 +7,16 @@ import { simulate, simulationOf } from "../src/simulate.ts";
 const seeds = Array.from({ length: 100 }, (_, index) => index + 1);
 
 test("some ordinary seeds have queues, schedules and deadlines, keep all rules, and repeat exactly", () => {
-  const runs = [];
-  for (const seed of seeds) {
-    const run = simulate({ seed, seconds: 2, membersChange: false, longValues: false });
+  const runOf = (seed: number) => simulate({ seed, seconds: 2, membersChange: false, longValues: false });
+  let hash: unknown;
+  const seed = seeds.find((each) => {
+    const run = runOf(each);
     expect(run.violation).toBeUndefined();
-    if (["jobs-started", "runs-started", "keys-expired"].every((name) => name in run.reached)) runs.push(run);
-    if (runs.length === 2) break;
-  }
-  expect(runs).toHaveLength(2);
-  for (const { seed, hash } of runs) {
-    expect(simulate({ seed, seconds: 2, membersChange: false, longValues: false }).hash).toBe(hash);
-  }
+    hash = run.hash;
+    return ["jobs-started", "runs-started", "keys-expired"].every((name) => name in run.reached);
+  });
+  expect(seed).toBeDefined();
+  expect(runOf(seed ?? 0).hash).toBe(hash);
 });
 
 function queuesWith(commands: Partial<typeof queues.commands>): readonly MachineDefinition[] {

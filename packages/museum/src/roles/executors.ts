@@ -35,12 +35,15 @@ const twoExecutorsInCharge: Exhibit = {
   title: "A new leader's executor takes the claim of an earlier one for its own",
   story:
     "An executor proposes a claim for the next epoch, and is in charge when the log has it. It recognises its claim by a " +
-    "random number. Here all claims have the same number, so a new leader's executor goes on in the epoch of the old " +
+    "random number. Here each node counts from 1 instead, so a new leader's executor goes on in the epoch of the old " +
     "one, whose batches may still be under way. Replicas cannot tell the batches of the two apart, and apply writes to " +
     "another state than the one from which they were computed. Each executor needs an epoch that none has had before.",
   source: "Junqueira, Reed and Serafini 2011, Zab, §III (primary integrity); Burrows 2006, Chubby, §2.4 (sequencers)",
   simulation: changed(newHostedProtocol, {
-    dispatcher: (options) => new Dispatcher({ ...options, random: () => 0 }),
+    dispatcher(options) {
+      let claims = 0;
+      return new Dispatcher({ ...options, random: () => claims++ / 2 ** 52 });
+    },
   }),
 };
 
