@@ -77,7 +77,7 @@ export class ItemWriter {
   }
 }
 
-function writePrimitive(writer: ByteWriter, value: unknown): void {
+export function writePrimitive(writer: ByteWriter, value: unknown): void {
   if (typeof value === "string") {
     // UTF-8 has no code for half a surrogate pair, but JSON has.
     const isWellFormed = value.isWellFormed();

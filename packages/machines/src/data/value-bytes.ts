@@ -4,12 +4,13 @@
  *     value     item | contents      (see `items.ts`)
  */
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import { ItemReader, ItemWriter } from "./items.ts";
-import { itemsOf, kindOf, type Kind } from "./plain-data.ts";
+import { ItemReader, ItemWriter, writePrimitive } from "./items.ts";
+import { isObject, itemsOf, kindOf, type Kind } from "./plain-data.ts";
 
 /** @throws TypeError if the value is not plain data */
 export function writeValue(writer: ByteWriter, value: unknown): void {
-  new ValueWriter(value).write(writer, Infinity);
+  if (isObject(value)) new ValueWriter(value).write(writer, Infinity);
+  else writePrimitive(writer, value);
 }
 
 /** Writes a value piece by piece. The value may change in between, if `preserve` is called before each change. */

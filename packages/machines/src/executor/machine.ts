@@ -32,6 +32,7 @@ export class Machine {
   needsRecount = false;
   /** The writes of this turn. */
   readonly writes = new ByteWriter();
+  readonly #reader = new ByteReader(this.writes.memory);
   #journal: { baseBytes: number; writesBytes: number; sizeAtBase: number; basedAtMs: number };
   #rebase:
     | { readonly value: ValueWriter; readonly sizeBefore: number; baseBytes: number; writesBytes: number }
@@ -58,7 +59,8 @@ export class Machine {
 
   /** Applies `writes` from an offset on. So the objects are always what a later load of the journal gives. */
   commit(from: number): void {
-    this.#apply(new ByteReader(this.writes.memory, from, this.writes.length));
+    this.#reader.reset(this.writes.memory, from, this.writes.length);
+    this.#apply(this.#reader);
   }
 
   abandonRebase(): void {
