@@ -36,7 +36,7 @@ export const sections: readonly Section[] = [
     "Errors",
     "synod",
     `NoQuorum Timeout Overloaded Cancelled SessionExpired CommandRefused MachineHalted NotPermitted Closed InvalidInput
-    CallAborted QuotaExceeded InvalidValue QueueFull JobLost LimitError StoreError ChangesMissed LockLost ChangeRefused Unreachable ConfigurationError`,
+    CallAborted QuotaExceeded InvalidValue QueueFull FinalError JobLost LimitError StoreError ChangesMissed LockLost ChangeRefused Unreachable ConfigurationError`,
   ),
 ];
 

@@ -50,6 +50,7 @@ export type { SessionCounters } from "@synod/client";
 
 // Errors
 export { ConfigurationError, type StartError } from "@synod/cluster";
+export { FinalError } from "@synod/client";
 export { LimitError, StoreError, InvalidInput, QueueFull, NoQuorum, Timeout, Overloaded } from "@synod/client";
 export { Cancelled, SessionExpired, TransactionExpired, CommandRefused, UnreadableReply } from "@synod/client";
 export { MachineHalted, NotPermitted, MessagesMissed, ChangesMissed, BarrierMissed, LockLost } from "@synod/client";

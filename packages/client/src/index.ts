@@ -71,4 +71,4 @@ export type { AddedJob, JobOptions } from "@synod/machines/internal";
 export type { AddOptions, DeadLetter, Job, JobCounts } from "./jobs/queue.ts";
 export type { Queue, QueueOptions, QueueWorker, WorkOptions } from "./jobs/queue.ts";
 export type { Schedule, ScheduledRun, ScheduleOptions } from "./jobs/schedule.ts";
-export { QueueFull } from "@synod/machines/internal";
+export { FinalError, QueueFull } from "@synod/machines/internal";

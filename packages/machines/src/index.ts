@@ -15,3 +15,4 @@ export { defineMachine } from "./defined/definition.ts";
 export type { CommandContext, MachineDefinition, MachineOptions, QueryContext } from "./defined/definition.ts";
 export { InvalidInput, type StandardSchema } from "./standard-schema.ts";
 export { CallAborted, QuotaExceeded } from "./defined/errors.ts";
+export { FinalError } from "./jobs/final-error.ts";

@@ -44,3 +44,4 @@ export { withoutMachines } from "./backup.ts";
 export { applyWrites } from "./data/writes.ts";
 export type { Roots } from "./executor/machine.ts";
 export { endOfList, readClock, readItems, readReply, type Item } from "./journal/items.ts";
+export { FinalError, isFinalError } from "./jobs/final-error.ts";

@@ -33,6 +33,8 @@ interface Attempt {
   readonly lost: AbortController;
   /** Why it has failed. */
   error?: string | undefined;
+  /** The worker gives the job back, which costs no attempt. */
+  isReleased?: boolean;
 }
 
 /** What the loops of one worker share, so that together they keep to its concurrency. */
@@ -97,11 +99,13 @@ export class WorkerLoop {
     const { time } = this.#link;
     const giveUpAt = time.now() + deadlineMs;
     let haltAt = Infinity;
-    const stop = time.every(50, () => {
+    const check = (): void => {
       if (time.now() >= giveUpAt) this.#giveUpRunning("its worker was closed before it ended");
       if (this.#running.size === 0) haltAt = Math.min(haltAt, time.now() + defaultDeadlineMs);
       if (time.now() >= haltAt) this.#halt("its worker was closed, and did not reach the cluster");
-    });
+    };
+    check();
+    const stop = time.every(50, check);
     yield this.#over;
     stop();
   }
@@ -157,9 +161,11 @@ export class WorkerLoop {
       queue,
       lease: this.#lease,
       timeoutMs,
-      completed: ended.filter(({ error }) => error === undefined).map(({ job }) => job.id),
+      completed: ended.filter(({ error, isReleased }) => error === undefined && !isReleased).map(({ job }) => job.id),
       failed: ended.flatMap(({ job, error }) => (error === undefined ? [] : [[job.id, error] as const])),
-      released: released.map(({ id }) => id),
+      released: [...ended.filter(({ isReleased }) => isReleased).map(({ job }) => job), ...released].map(
+        ({ id }) => id,
+      ),
       wanted: wereHeldBack || onlyExtends ? 0 : Math.min(this.#room, jobLimits.pageJobs),
     };
     const sentAt = this.#link.time.now();
@@ -272,10 +278,10 @@ export class WorkerLoop {
     for (const attempt of [...this.#running]) this.#giveUp(attempt, reason);
   }
 
-  /** Tells the handler to stop, and lets the attempt fail. */
+  /** Tells the handler to stop, and gives the job back. */
   #giveUp(attempt: Attempt, reason: string): void {
     this.#running.delete(attempt);
-    attempt.error = reason;
+    attempt.isReleased = true;
     this.#ended.push(attempt);
     this.#tell(attempt, reason);
     this.#changed.end();

@@ -84,7 +84,7 @@ export class Steps {
     const job = jobs.get(waiting.ids.get(waiting.first) ?? "");
     if (job === undefined) return undefined;
     this.#leave(job);
-    this.#enter(job, "active", 0);
+    this.#enter(job, "active", 1 + Math.floor(this.#context.random() * 2 ** 52));
     job.attempt += 1;
     return job;
   }

@@ -25,7 +25,10 @@ export interface WorkerReport {
   readonly wanted: number;
 }
 
-export type TakenJob = Readonly<Pick<StoredJob, "id" | "data" | "attempt">>;
+export type TakenJob = Readonly<Pick<StoredJob, "id" | "data" | "attempt">> & {
+  /** Names this taking of the job. No other has the same number, not even after a restore. */
+  readonly hold: number;
+};
 
 export interface Assignment {
   /** The worker's lease had expired: it has lost all its earlier jobs, and the reported outcomes do not count. */
@@ -37,7 +40,7 @@ export interface Assignment {
 }
 
 export interface DeadLetterPage {
-  readonly letters: readonly (TakenJob & { readonly error: string })[];
+  readonly letters: readonly (Omit<TakenJob, "hold"> & { readonly error: string })[];
   /** Where the next page begins; undefined after the last one. */
   readonly next: number | undefined;
 }
@@ -50,6 +53,11 @@ export const queues = defineMachine(import.meta, {
   commands: {
     add,
     work,
+    /** Whether the job is still active under this hold. It is a command, so that other machines can fence their writes with it. */
+    holds(state, { queue, id, hold }: JobName & Pick<TakenJob, "hold">): boolean {
+      const job = state.byName.get(queue)?.jobs.get(id);
+      return job?.stage === "active" && job.place === hold;
+    },
     retry: (state, name: JobName, context: QueueContext) =>
       change(state, name, context, ["dead"], (steps, job) => {
         if (name.queue.startsWith(timerQueueOf(""))) return setTimerAgain(steps, job, context);
@@ -159,9 +167,9 @@ function take(steps: Steps, { ids }: Lease, wanted: number): TakenJob[] {
   for (let sizeBytes = 0; taken.length < wanted && sizeBytes < jobLimits.pageBytes;) {
     const job = steps.take();
     if (job === undefined) break;
-    const { id, data, attempt } = job;
+    const { id, data, attempt, place: hold } = job;
     ids.add(id);
-    taken.push({ id, data, attempt });
+    taken.push({ id, data, attempt, hold });
     sizeBytes += id.length + data.length;
   }
   return taken;
