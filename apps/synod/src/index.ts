@@ -24,6 +24,7 @@ export type { Election, SemaphoreOptions, BarrierOptions, Registration, Registra
 
 // Queues and schedules
 export type { Queue, QueueOptions, QueueWorker, AddOptions, AddedJob, WorkOptions, CloseOptions } from "@synod/client";
+export type { CompletedJob, JobInfo, JobListOptions, JobState } from "@synod/client";
 export type { Job, JobCounts, JobOptions, DeadLetter, Schedule, ScheduledRun, ScheduleOptions } from "@synod/client";
 
 // Machines

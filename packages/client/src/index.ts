@@ -69,6 +69,7 @@ export { CallAborted, InvalidInput, QuotaExceeded } from "@synod/machines";
 export type { CloseOptions } from "./jobs/handlers.ts";
 export type { AddedJob, JobOptions } from "@synod/machines/internal";
 export type { AddOptions, DeadLetter, Job, JobCounts } from "./jobs/queue.ts";
+export type { CompletedJob, JobInfo, JobListOptions, JobState } from "./jobs/queue.ts";
 export type { Queue, QueueOptions, QueueWorker, WorkOptions } from "./jobs/queue.ts";
 export type { Schedule, ScheduledRun, ScheduleOptions } from "./jobs/schedule.ts";
 export { FinalError, QueueFull } from "@synod/machines/internal";

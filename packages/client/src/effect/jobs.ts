@@ -8,6 +8,7 @@ import { abortedBy } from "../base/abort-listeners.ts";
 import type { JobClients } from "../jobs/job-clients.ts";
 import type { AddedJob } from "@synod/machines/internal";
 import type { AddOptions, DeadLetter, Job, JobCounts, QueueOptions, WorkOptions } from "../jobs/queue.ts";
+import type { CompletedJob, JobInfo, JobListOptions } from "../jobs/queue.ts";
 import type { ScheduledRun, ScheduleOptions } from "../jobs/schedule.ts";
 import { call, isFailure, type Failure, type Reading } from "./call.ts";
 import { refusable } from "./store.ts";
@@ -17,7 +18,7 @@ import { streamOf } from "./stream.ts";
 export interface QueueEffects<Data, Input = Data> {
   add(data: Input, options?: Omit<AddOptions, "signal">): Effect.Effect<AddedJob, Failure | QueueFull | InvalidInput>;
   /**
-   * Runs jobs until the scope closes, which waits for the running ones. An attempt fails if its effect does. The effect is
+   * Runs jobs until the scope closes, which waits for the running ones. An attempt fails if its effect does, and FinalError ends the retries. The effect is
    * interrupted if the worker loses the job.
    */
   work<Needs>(
@@ -25,6 +26,8 @@ export interface QueueEffects<Data, Input = Data> {
     options?: WorkOptions<Data>,
   ): Effect.Effect<void, never, Needs | Scope.Scope>;
   counts(options?: Reading): Effect.Effect<JobCounts, Failure>;
+  job(id: string, options?: Reading): Effect.Effect<JobInfo<Input> | CompletedJob | undefined, Failure>;
+  list(options: Omit<JobListOptions, "signal">): Stream.Stream<JobInfo<Input>, Failure>;
   deadLetters(options?: Reading): Stream.Stream<DeadLetter<Input>, Failure>;
   retry(id: string): Effect.Effect<boolean, Failure>;
   remove(id: string): Effect.Effect<boolean, Failure>;
@@ -51,6 +54,8 @@ export function queueOf<Data, Input = Data>(
         ),
       ).pipe(Effect.asVoid),
     counts: (reading) => call((signal) => queue.counts({ ...reading, signal })),
+    job: (id, reading) => call((signal) => queue.job(id, { ...reading, signal })),
+    list: (listing) => streamOf(() => queue.list(listing), isFailure),
     deadLetters: (reading) => streamOf(() => queue.deadLetters(reading), isFailure),
     retry: (id) => call((signal) => queue.retry(id, { signal })),
     remove: (id) => call((signal) => queue.remove(id, { signal })),

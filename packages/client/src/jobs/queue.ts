@@ -1,8 +1,9 @@
 /** A job queue as programs use it. */
-import { decodeData, defaultJobSettings, newJob } from "@synod/machines/internal";
+import { decodeData, defaultJobSettings, isFinalError, newJob } from "@synod/machines/internal";
 import type { AddedJob, JobOptions, NewJobOptions } from "@synod/machines/internal";
 import { outputOf, requireJobSettings, requireText, requireWhole } from "@synod/machines/internal";
-import type { DeadLetterPage, JobSettings, queues, StandardSchema, TakenJob } from "@synod/machines/internal";
+import type { JobPage, ListedJob, PageRequest } from "@synod/machines/internal";
+import type { JobSettings, queues, StandardSchema, TakenJob } from "@synod/machines/internal";
 import { randomUUID } from "node:crypto";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
 import { queryOptions, requireKnown, type Known } from "../base/known-options.ts";
@@ -38,7 +39,7 @@ export interface WorkOptions<Data = unknown> {
 export interface Job<Data> {
   readonly id: string;
   readonly data: Data;
-  /** 1 for the first attempt. */
+  /** 1, plus the number of attempts that have failed. */
   readonly attempt: number;
   /** Fires with JobLost when the worker has lost the job. What the handler returns after that does not count. */
   readonly signal: AbortSignal;
@@ -49,7 +50,31 @@ export interface QueueWorker extends AsyncDisposable {
   close(options?: CloseOptions): Promise<void>;
 }
 
-export type JobCounts = Readonly<Record<"waiting" | "delayed" | "active" | "dead", number>>;
+export type JobState = "waiting" | "delayed" | "active" | "dead";
+
+export type JobCounts = Readonly<Record<JobState, number>>;
+
+export interface JobInfo<Input> {
+  readonly id: string;
+  readonly state: JobState;
+  /** As it was added. The schema does not check it. */
+  readonly data: Input;
+  readonly key: string | undefined;
+  /** The attempts that have failed, and the one that is active. */
+  readonly attempts: number;
+  /** Why it is dead; otherwise undefined. */
+  readonly error: string | undefined;
+}
+
+/** Of a completed job, the queue keeps only an id that you gave, for `keepIdMs`. */
+export interface CompletedJob {
+  readonly id: string;
+  readonly state: "completed";
+}
+
+export interface JobListOptions extends QueryOptions {
+  readonly state: JobState;
+}
 
 export interface DeadLetter<Input> {
   readonly id: string;
@@ -62,7 +87,14 @@ export interface DeadLetter<Input> {
 
 const jobOptions: Known<JobOptions> = { delayMs: true, attempts: true, backoffMs: true, keepIdMs: true };
 const queueOptions: Known<QueueOptions> = { schema: true, ...jobOptions, maxJobs: true, maxBytes: true };
-const addOptions: Known<AddOptions> = { id: true, ...jobOptions, deadlineMs: true, signal: true };
+const addOptions: Known<AddOptions> = { id: true, key: true, ...jobOptions, deadlineMs: true, signal: true };
+const listOptions: Known<JobListOptions> = { state: true, ...queryOptions };
+const stagesOf: Readonly<Record<JobState, readonly PageRequest["stage"][]>> = {
+  waiting: ["waiting", "blocked"],
+  delayed: ["delayed"],
+  active: ["active"],
+  dead: ["dead"],
+};
 const workOptions: Known<WorkOptions> = { concurrency: true, visibilityTimeoutMs: true, onError: true };
 
 /** @typeParam Data what handlers get. @typeParam Input what `add` takes; it differs only if the schema transforms it. */
@@ -99,8 +131,8 @@ export class Queue<Data, Input = Data> {
   /** Resolves when the job is stored. Rejects with QueueFull, InvalidInput, or as clients do. */
   async add(data: Input, options: AddOptions = {}): Promise<AddedJob> {
     requireKnown("add", options, addOptions);
-    const { id, delayMs, attempts, backoffMs, keepIdMs, ...call } = options;
-    const job = newJob(this.name, data, { id, delayMs, attempts, backoffMs, keepIdMs }, randomUUID, this.#defaults);
+    const { id, key, delayMs, attempts, backoffMs, keepIdMs, ...call } = options;
+    const job = newJob(this.name, data, { id, key, delayMs, attempts, backoffMs, keepIdMs }, randomUUID, this.#defaults);
     const result = this.#schema?.["~standard"].validate(data);
     // Only an asynchronous schema is awaited, so that jobs are stored in the order of the calls.
     if (result !== undefined) outputOf("then" in result ? await result : result, `the queue ${this.name}`);
@@ -109,7 +141,7 @@ export class Queue<Data, Input = Data> {
 
   /**
    * Runs jobs until the worker or the cluster is closed. A job is completed when the handler returns, and its attempt fails
-   * when the handler throws.
+   * when the handler throws. After a FinalError, it is a dead letter at once.
    */
   work(handler: (job: Job<Data>) => unknown, options: WorkOptions<Data> = {}): QueueWorker {
     requireFunction("work", handler);
@@ -122,15 +154,15 @@ export class Queue<Data, Input = Data> {
       taken: TakenJob,
       lost: AbortController,
       mayStart: () => boolean,
-    ): Promise<string | undefined> => {
+    ): Promise<[error?: string, isFinal?: boolean]> => {
       let job: Job<Data> | undefined;
       try {
         job = jobOf(taken, await this.#read(taken), lost);
         if (mayStart()) requireDone(await handler(job));
-        return undefined;
+        return [];
       } catch (failure) {
         if (!lost.signal.aborted) onError(failure, job);
-        return textOf(failure);
+        return [textOf(failure), isFinalError(failure)];
       }
     };
     const link = this.#link();
@@ -138,16 +170,30 @@ export class Queue<Data, Input = Data> {
       queue: this.name,
       concurrency,
       visibilityTimeoutMs: link.leaseMs ?? visibilityTimeoutMs,
-      start: (taken, lost, ended, mayStart) => void attempt(taken, lost, mayStart).then(ended),
+      start: (taken, lost, ended, mayStart) => void attempt(taken, lost, mayStart).then((outcome) => ended(...outcome)),
       onError,
     });
     const close = async (closing?: CloseOptions): Promise<void> => promiseOf(loop.close(closeDeadlineOf(closing)));
     return { close, [Symbol.asyncDispose]: () => close() };
   }
 
-  /** The number of jobs in each stage. Jobs that wait for their next attempt are `delayed`. */
+  /** The number of jobs in each state. Jobs that wait for their next attempt are `delayed`, and those behind another with their key are `waiting`. */
   counts(options?: QueryOptions): Promise<JobCounts> {
     return this.#client.counts(this.name, options);
+  }
+
+  /** Resolves with undefined if the queue does not have this id. */
+  async job(id: string, options?: QueryOptions): Promise<JobInfo<Input> | CompletedJob | undefined> {
+    requireText("id", id);
+    const job = await this.#client.job({ queue: this.name, id }, options);
+    if (job === undefined) return undefined;
+    const { stage } = job;
+    return stage === "completed" ? { id, state: stage } : infoOf(job, stage === "blocked" ? "waiting" : stage);
+  }
+
+  /** The jobs in a state, which it fetches in pages. A job that changes its state meanwhile may be missing, or appear twice. */
+  list(options: JobListOptions): AsyncGenerator<JobInfo<Input>, void> {
+    return leavable((signal) => this.#list(options, signal), options?.signal);
   }
 
   /** The jobs that have used all their attempts, beginning with the oldest. It lists at most as many as there were at its start. */
@@ -169,18 +215,31 @@ export class Queue<Data, Input = Data> {
 
   async *#deadLetters(given: QueryOptions | undefined, signal: AbortSignal): AsyncGenerator<DeadLetter<Input>, void> {
     requireKnown("deadLetters", given, queryOptions);
-    const options = { ...given, signal };
-    // A job that the caller retries may fail again, and would then be listed again and again.
-    let { dead: left } = await this.counts(options);
-    for (let from: number | undefined = 0; from !== undefined && left > 0;) {
-      const page: DeadLetterPage = await this.#client.deadLetters({ queue: this.name, from }, options);
-      for (const { id, data, attempt, error } of page.letters.slice(0, left)) {
-        requireWanted(signal);
-        // `add` has stored data of this type.
-        yield { id, data: decodeData(data) as Input, attempts: attempt, error };
-      }
-      left -= page.letters.length;
-      from = page.next;
+    for await (const { id, data, attempts, error = "" } of this.#list({ ...given, state: "dead" }, signal)) {
+      yield { id, data, attempts, error };
+    }
+  }
+
+  async *#list(given: JobListOptions, signal: AbortSignal): AsyncGenerator<JobInfo<Input>, void> {
+    requireKnown("list", given, listOptions);
+    if (!Object.hasOwn(stagesOf, given?.state)) {
+      throw new TypeError(`state: expected waiting, delayed, active or dead, got ${String(given?.state)}`);
+    }
+    const { state, ...reading } = given;
+    for (const stage of stagesOf[state]) {
+      // A job that the caller retries may fail again, and would then be listed again and again.
+      let left = Infinity;
+      let from: number | undefined;
+      do {
+        const page: JobPage = await this.#client.page({ queue: this.name, stage, from }, { ...reading, signal });
+        if (from === undefined) left = page.total;
+        for (const job of page.jobs.slice(0, left)) {
+          requireWanted(signal);
+          yield infoOf(job, state);
+        }
+        left -= page.jobs.length;
+        from = page.next;
+      } while (from !== undefined && left > 0);
     }
   }
 
@@ -190,6 +249,12 @@ export class Queue<Data, Input = Data> {
     if (this.#schema === undefined) return input as Data;
     return outputOf(await this.#schema["~standard"].validate(input), `the job ${id}`);
   }
+}
+
+function infoOf<Input>({ id, data, key, attempt, error }: ListedJob, state: JobState): JobInfo<Input> {
+  // `add` has stored data of this type.
+  const input = decodeData(data) as Input;
+  return { id, state, data: input, key, attempts: attempt, error: state === "dead" ? error : undefined };
 }
 
 function jobOf<Data>({ id, attempt }: TakenJob, data: Data, lost: AbortController): Job<Data> {

@@ -14,13 +14,13 @@ export interface WorkerSettings {
   readonly concurrency: number;
   readonly visibilityTimeoutMs: number;
   /**
-   * Starts a job, and calls `ended` once, with the error if it has failed. `lost` aborts if the worker loses the job. A handler that
+   * Starts a job, and calls `ended` once, with the error if it has failed; a final one ends the retries. `lost` aborts if the worker loses the job. A handler that
    * does not start at once must ask `mayStart` first.
    */
   readonly start: (
     job: TakenJob,
     lost: AbortController,
-    ended: (error?: string) => void,
+    ended: (error?: string, isFinal?: boolean) => void,
     mayStart: () => boolean,
   ) => void;
   /** Receives lost jobs and failed calls. The worker continues. */
@@ -31,10 +31,13 @@ export interface WorkerSettings {
 interface Attempt {
   readonly job: TakenJob;
   readonly lost: AbortController;
-  /** Why it has failed. */
-  error?: string | undefined;
-  /** The worker gives the job back, which costs no attempt. */
-  isReleased?: boolean;
+}
+
+/** The outcomes are those of a `WorkerReport`. */
+interface EndedAttempt extends Attempt {
+  readonly outcome: "completed" | "failed" | "released" | "lost";
+  readonly error?: string | undefined;
+  readonly isFinal?: boolean | undefined;
 }
 
 /** What the loops of one worker share, so that together they keep to its concurrency. */
@@ -51,6 +54,8 @@ const maxOutcomes = 400;
 const extensions = 3;
 /** A worker gives up its jobs after this share of the timeout, because its timer may be late and its clock slow. */
 const trustedShare = 0.8;
+/** A worker that must leave room for a suspect asks for jobs again after this time, or when one of its jobs ends. */
+const limitedMs = 500;
 const tooSlow = "its worker did not reach the cluster within visibilityTimeoutMs";
 
 export class WorkerLoop {
@@ -60,7 +65,9 @@ export class WorkerLoop {
   #taken: TakenJob[] = [];
   readonly #running = new Set<Attempt>();
   /** Attempts whose outcome the cluster has not confirmed, beginning with the oldest. */
-  #ended: Attempt[] = [];
+  #ended: EndedAttempt[] = [];
+  /** The ids of jobs that it has lost in an outage, until the cluster has heard that. */
+  #cleared: string[] = [];
   readonly #handlers: Handlers;
   /** Takes the jobs after a restore. */
   #successor: WorkerLoop | undefined;
@@ -69,6 +76,10 @@ export class WorkerLoop {
   #generation: number | undefined;
   /** When the last answered command was sent. The lease lasts at least the timeout from then. */
   #extendedAt = 0;
+  #tickedAt = 0;
+  /** When a tick last came so late that the process must have been blocked. */
+  #blockedAt = -Infinity;
+  #limitedUntil = 0;
   #hasWaiting = false;
   #isWatching = false;
   #changed = new Wait();
@@ -87,7 +98,7 @@ export class WorkerLoop {
     run(this.#work(), () => this.#over.end(), rethrow);
   }
 
-  /** Takes no more jobs, and reports the running ones when they end. It gives up those that run longer than the deadline. */
+  /** Takes no more jobs, and reports the running ones when they end. It gives back those that run longer than the deadline. */
   *close(deadlineMs: number): Routine<void> {
     if (this.#successor === undefined) yield* this.#close(deadlineMs);
     else yield* both(this.#close(deadlineMs), this.#successor.close(deadlineMs));
@@ -100,7 +111,7 @@ export class WorkerLoop {
     const giveUpAt = time.now() + deadlineMs;
     let haltAt = Infinity;
     const check = (): void => {
-      if (time.now() >= giveUpAt) this.#giveUpRunning("its worker was closed before it ended");
+      if (time.now() >= giveUpAt) this.#giveUpRunning("its worker was closed before it ended", "released");
       if (this.#running.size === 0) haltAt = Math.min(haltAt, time.now() + defaultDeadlineMs);
       if (time.now() >= haltAt) this.#halt("its worker was closed, and did not reach the cluster");
     };
@@ -116,9 +127,9 @@ export class WorkerLoop {
       this.#changed = new Wait();
       const isClosing = this.#closing.signal.aborted;
       if (isClosing && this.#lease === 0) break;
-      const wantsJobs = this.#hasWaiting && this.#room > 0;
       const mustExtend = this.#lease !== 0 && this.#leaseAge >= this.#settings.visibilityTimeoutMs / extensions;
-      if (wantsJobs || mustExtend || this.#ended.length > 0 || this.#taken.length > 0) yield* this.#report();
+      const hasNews = this.#ended.length + this.#taken.length + this.#cleared.length > 0;
+      if (this.#wantsJobs || mustExtend || hasNews) yield* this.#report();
       else {
         if (!this.#hasWaiting && !this.#isWatching && !isClosing) run(this.#watch(), () => undefined, rethrow);
         yield this.#changed;
@@ -147,6 +158,16 @@ export class WorkerLoop {
     return this.#closing.signal.aborted ? 0 : this.#settings.concurrency - this.#handlers.busy - this.#taken.length;
   }
 
+  get #wantsJobs(): boolean {
+    return this.#hasWaiting && this.#room > 0 && (this.#lease === 0 || this.#link.time.now() >= this.#limitedUntil);
+  }
+
+  /** Whether the process was blocked since the last extension. If not, a late extension is the fault of an outage. */
+  get #wasBlocked(): boolean {
+    const sinceTickMs = this.#link.time.now() - this.#tickedAt;
+    return this.#blockedAt > this.#extendedAt || sinceTickMs >= this.#settings.visibilityTimeoutMs / extensions;
+  }
+
   get #leaseAge(): number {
     return this.#link.time.now() - this.#extendedAt;
   }
@@ -154,33 +175,37 @@ export class WorkerLoop {
   *#report(): Routine<void> {
     const { queue, visibilityTimeoutMs: timeoutMs } = this.#settings;
     const ended = this.#ended.slice(0, maxOutcomes);
+    const cleared = this.#cleared.slice(0, maxOutcomes - ended.length);
+    const endedAs = (wanted: EndedAttempt["outcome"]) => ended.filter(({ outcome }) => outcome === wanted);
     const wereHeldBack = this.#taken.length > 0;
     const released = this.#closing.signal.aborted ? this.#taken : [];
-    const onlyExtends = ended.length === 0 && !wereHeldBack && !(this.#hasWaiting && this.#room > 0);
+    const onlyExtends = ended.length === 0 && !wereHeldBack && !this.#wantsJobs;
     const report: WorkerReport = {
       queue,
       lease: this.#lease,
       timeoutMs,
-      completed: ended.filter(({ error, isReleased }) => error === undefined && !isReleased).map(({ job }) => job.id),
-      failed: ended.flatMap(({ job, error }) => (error === undefined ? [] : [[job.id, error] as const])),
-      released: [...ended.filter(({ isReleased }) => isReleased).map(({ job }) => job), ...released].map(
-        ({ id }) => id,
-      ),
+      completed: endedAs("completed").map(({ job }) => job.id),
+      failed: endedAs("failed").map(({ job, error = "", isFinal = false }) => [job.id, error, isFinal]),
+      released: [...endedAs("released").map(({ job }) => job), ...released].map(({ id }) => id),
+      lost: endedAs("lost").map(({ job }) => job.id),
+      cleared,
       wanted: wereHeldBack || onlyExtends ? 0 : Math.min(this.#room, jobLimits.pageJobs),
     };
     const sentAt = this.#link.time.now();
     try {
-      const { isLost, lease, jobs, hasWaiting } = yield* command(
+      const { isLost, lease, jobs, hasWaiting, isLimited } = yield* command(
         this.#link,
         queues,
         "work",
         report,
         this.#halted.signal,
       );
-      if (isLost) this.#loseAll("its visibility timeout has passed");
+      this.#cleared.splice(0, cleared.length);
+      if (isLost) this.#loseExpired();
       else this.#ended.splice(0, ended.length);
       this.#taken = [...this.#taken.slice(released.length), ...jobs];
       this.#hasWaiting = hasWaiting;
+      this.#limitedUntil = isLimited ? sentAt + limitedMs : 0;
       this.#extendedAt = sentAt;
       if (lease !== report.lease) this.#generation = this.#link.generation?.();
       // A lease that covers only jobs which the worker does not know must expire.
@@ -201,7 +226,7 @@ export class WorkerLoop {
     for (const job of this.#taken.splice(0)) {
       const attempt: Attempt = { job, lost: new AbortController() };
       if (share < trustedShare) this.#start(attempt);
-      else this.#giveUp(attempt, tooSlow);
+      else this.#giveUp(attempt, tooSlow, "released");
     }
   }
 
@@ -229,9 +254,9 @@ export class WorkerLoop {
   #start(attempt: Attempt): void {
     this.#running.add(attempt);
     this.#handlers.busy += 1;
-    const ended = (error?: string): void => {
+    const ended = (error?: string, isFinal?: boolean): void => {
       this.#handlers.busy -= 1;
-      this.#end(attempt, error?.slice(0, jobLimits.errorLength));
+      this.#end(attempt, error?.slice(0, jobLimits.errorLength), isFinal);
       this.#handlers.returned?.();
     };
     this.#settings.start(attempt.job, attempt.lost, ended, () => this.#mayStart(attempt));
@@ -241,19 +266,18 @@ export class WorkerLoop {
   #mayStart(attempt: Attempt): boolean {
     if (!this.#running.has(attempt)) return false;
     if (this.#leaseAge < this.#settings.visibilityTimeoutMs) return true;
-    this.#giveUp(attempt, tooSlow);
+    this.#giveUp(attempt, tooSlow, "released");
     return false;
   }
 
-  #end(attempt: Attempt, error: string | undefined): void {
-    if (this.#running.delete(attempt)) {
-      attempt.error = error;
-      this.#ended.push(attempt);
-    }
+  #end(attempt: Attempt, error: string | undefined, isFinal: boolean | undefined): void {
+    const outcome = error === undefined ? "completed" : "failed";
+    if (this.#running.delete(attempt)) this.#ended.push({ ...attempt, outcome, error, isFinal });
     this.#changed.end();
   }
 
   #setLease(lease: number): void {
+    if (this.#lease === 0) this.#tickedAt = this.#link.time.now();
     this.#lease = lease;
     if (lease !== 0) this.#stopTicks ??= this.#link.time.every(this.#tickMs, () => this.#tick());
     else {
@@ -268,23 +292,33 @@ export class WorkerLoop {
 
   #tick(): void {
     if (this.#link.isClosed()) return this.#halt("its cluster was closed");
+    const nowMs = this.#link.time.now();
+    if (nowMs - this.#tickedAt >= this.#settings.visibilityTimeoutMs / extensions) this.#blockedAt = nowMs;
+    this.#tickedAt = nowMs;
     if (this.#leaseAge >= trustedShare * this.#settings.visibilityTimeoutMs) {
-      this.#giveUpRunning(tooSlow);
+      this.#giveUpRunning(tooSlow, this.#wasBlocked ? "lost" : "released");
     }
     this.#changed.end();
   }
 
-  #giveUpRunning(reason: string): void {
-    for (const attempt of [...this.#running]) this.#giveUp(attempt, reason);
+  #giveUpRunning(reason: string, outcome: "released" | "lost"): void {
+    for (const attempt of [...this.#running]) this.#giveUp(attempt, reason, outcome);
   }
 
   /** Tells the handler to stop, and gives the job back. */
-  #giveUp(attempt: Attempt, reason: string): void {
+  #giveUp(attempt: Attempt, reason: string, outcome: "released" | "lost"): void {
     this.#running.delete(attempt);
-    attempt.isReleased = true;
-    this.#ended.push(attempt);
+    this.#ended.push({ ...attempt, outcome });
     this.#tell(attempt, reason);
     this.#changed.end();
+  }
+
+  /** The cluster takes an expired lease for a death. So the worker tells it which of the jobs cannot have been the cause. */
+  #loseExpired(): void {
+    const attempts = [...this.#running, ...this.#ended];
+    const innocent = this.#wasBlocked ? this.#ended.filter(({ outcome }) => outcome === "released") : attempts;
+    this.#cleared.push(...innocent.map(({ job }) => job.id), ...this.#taken.map(({ id }) => id));
+    this.#loseAll("its visibility timeout has passed");
   }
 
   #loseAll(reason: string): void {

@@ -1,7 +1,7 @@
-/** The limits of queues and schedules. They decide which commands are refused, so they belong to version 1 of both machines. */
+/** The limits of queues and schedules. They decide which commands are refused, so they belong to the versions of both machines. */
 
 export const jobLimits = {
-  /** Characters of the name of a queue or schedule, and of the id of a job. */
+  /** Characters of the name of a queue or schedule, and of the id or key of a job. */
   nameLength: 200,
   /** Characters of the error that a dead letter keeps. */
   errorLength: 500,
@@ -18,6 +18,8 @@ export const jobLimits = {
   /** Jobs in one answer. An answer ends earlier when their data has reached `pageBytes`. */
   pageJobs: 1000,
   pageBytes: 512 * 1024,
+  /** Positions that one page of a list looks at, most of which may be gaps. */
+  pagePositions: 50_000,
   /** The backoff stops doubling here. */
   backoffMs: 3_600_000,
   /** Any delay or timeout: ten years. */

@@ -6,7 +6,7 @@ import { jobLimits } from "./limits.ts";
 export interface JobOptions {
   /** The job does not start before this many milliseconds have passed; 0 by default. */
   readonly delayMs?: number | undefined;
-  /** After this many failed or lost attempts, the job becomes a dead letter; 5 by default. */
+  /** After this many failed attempts, the job becomes a dead letter; 5 by default. */
   readonly attempts?: number | undefined;
   /** The shortest pause after the first failed attempt; 1000 by default. It doubles with each attempt, up to an hour. */
   readonly backoffMs?: number | undefined;
@@ -17,6 +17,8 @@ export interface JobOptions {
 export interface NewJobOptions extends JobOptions {
   /** The job is not added if the queue has this id already. So a call with an id can be repeated after a timeout. */
   readonly id?: string | undefined;
+  /** Jobs with the same key run one at a time, in the order in which they were added. */
+  readonly key?: string | undefined;
 }
 
 export interface AddedJob {
@@ -37,6 +39,7 @@ export interface JobSettings {
 export interface NewJob extends JobSettings {
   readonly queue: string;
   readonly id: string;
+  readonly key?: string | undefined;
   readonly data: string;
 }
 
@@ -57,14 +60,14 @@ export function newJob(
   newId: () => string,
   defaults = defaultJobSettings,
 ): NewJob {
-  const { id = newId(), delayMs = defaults.delayMs, attempts = defaults.attempts, ...rest } = options;
+  const { id = newId(), key, delayMs = defaults.delayMs, attempts = defaults.attempts, ...rest } = options;
   const {
     backoffMs = defaults.backoffMs,
     keepIdMs = options.id === undefined ? 0 : defaults.keepIdMs,
     ...unknown
   } = rest;
   for (const name in unknown) {
-    throw new TypeError(`add: there is no option ${name}; expected id, delayMs, attempts, backoffMs or keepIdMs`);
+    throw new TypeError(`add: there is no option ${name}; expected id, key, delayMs, attempts, backoffMs or keepIdMs`);
   }
-  return { ...defaults, queue, id, data: encodeData(data), delayMs, attempts, backoffMs, keepIdMs };
+  return { ...defaults, queue, id, key, data: encodeData(data), delayMs, attempts, backoffMs, keepIdMs };
 }

@@ -1,16 +1,20 @@
 /**
  * The state of the queues, and the steps of a job:
  *
- *     add --> delayed --> waiting --> active --> completed --> forgotten
- *                ^           ^          |
- *                +-----------|----------+  failed or lost, with attempts left
- *                            +- dead <--+  without attempts left
+ *     add --> blocked --> delayed --> waiting --> active --> completed --> forgotten
+ *                            ^         ^   ^        |
+ *                            |         |   +--------+  released or lost
+ *                            +---------|------------+  failed, with attempts left
+ *                                      +--- dead <--+  without attempts left
+ *
+ * A job is blocked while an earlier one with its key is neither completed nor dead.
  */
 import type { CommandContext } from "../defined/definition.ts";
 import { jobLimits } from "./limits.ts";
 import { append, newLine, prepend, removeAt, type Line } from "./line.ts";
+import { afterLoss, isGuilty, type Isolation, type Suspicion } from "./suspicion.ts";
 
-export type Stage = "delayed" | "waiting" | "active" | "dead" | "completed";
+export type Stage = "blocked" | "delayed" | "waiting" | "active" | "dead" | "completed";
 
 export interface StoredJob {
   readonly id: string;
@@ -19,27 +23,39 @@ export interface StoredJob {
   readonly attempts: number;
   readonly backoffMs: number;
   readonly keepIdMs: number;
-  /** The number of attempts that have begun. */
+  /** The number of attempts that have failed, and the one that is active. */
   attempt: number;
   stage: Stage;
-  /** Its position if it is waiting or dead, and its timer if it is delayed or completed. */
+  /** Its hold if it is active, and otherwise its position in the line of its stage. */
   place: number;
-  /** Why it is dead; otherwise empty. */
+  /** Set while it is delayed or completed. */
+  timer?: number;
+  /** Why its last attempt has failed, if it is dead; otherwise empty. */
   error: string;
+  /** Only for a job with a key: its position in the line of that key, and when its delay ends. */
+  turn?: { readonly key: string; position: number; readonly dueMs: number };
+  /** Only for a job that was lost, and has not ended since. */
+  suspicion?: Suspicion;
 }
 
-/** The active jobs of one worker. They fail when the timer runs. */
+/** The active jobs of one worker. They are lost when the timer runs. */
 export interface Lease {
   timer: number;
   readonly ids: Set<string>;
+  /** Those of its suspects, by their ids. */
+  isolations?: Map<string, Isolation>;
 }
 
 export interface StoredQueue {
   readonly name: string;
   readonly jobs: Map<string, StoredJob>;
   readonly counts: Record<Stage, number>;
+  readonly blocked: Line;
+  readonly delayed: Line;
   readonly waiting: Line;
   readonly dead: Line;
+  /** The jobs of each key that are neither completed nor dead. All but the first are blocked. */
+  readonly keys: Map<string, Line>;
   readonly leases: Map<number, Lease>;
   sizeBytes: number;
 }
@@ -52,8 +68,31 @@ export interface Queues {
 }
 
 export function newQueue(name: string): StoredQueue {
-  const counts = { delayed: 0, waiting: 0, active: 0, dead: 0, completed: 0 };
-  return { name, jobs: new Map(), counts, waiting: newLine(), dead: newLine(), leases: new Map(), sizeBytes: 0 };
+  const counts = { blocked: 0, delayed: 0, waiting: 0, active: 0, dead: 0, completed: 0 };
+  const lines = { blocked: newLine(), delayed: newLine(), waiting: newLine(), dead: newLine() };
+  return { name, jobs: new Map(), counts, ...lines, keys: new Map(), leases: new Map(), sizeBytes: 0 };
+}
+
+/** Version 1 had no keys, and kept the timer of a job as its place. */
+export function fromVersion1(old: Queues): Queues {
+  for (const [name, stored] of old.byName) {
+    const empty = newQueue(name);
+    const queue = { ...empty, ...stored, counts: { ...empty.counts, ...stored.counts } };
+    for (const job of queue.jobs.values()) {
+      if (job.stage === "delayed" || job.stage === "completed") job.timer = job.place;
+      if (job.stage === "delayed") job.place = append(queue.delayed, job.id);
+    }
+    old.byName.set(name, queue);
+  }
+  return old;
+}
+
+export function firstOf({ jobs }: StoredQueue, line: Line): StoredJob | undefined {
+  return jobs.get(line.ids.get(line.first) ?? "");
+}
+
+export function sizeOf({ id, data, error, turn }: StoredJob): number {
+  return id.length + data.length + error.length + (turn?.key.length ?? 0);
 }
 
 export type QueueContext = CommandContext<"wake" | "forget" | "expire">;
@@ -74,19 +113,16 @@ export class Steps {
     this.#all.byName.set(this.queue.name, this.queue);
     this.queue.jobs.set(job.id, job);
     this.#all.jobs += 1;
-    this.#grow(job.id.length + job.data.length);
-    this.#enqueue(job, delayMs);
+    this.#grow(sizeOf(job));
+    this.#join(job, delayMs);
   }
 
-  /** Begins an attempt of the first waiting job, if there is one. */
-  take(): StoredJob | undefined {
-    const { waiting, jobs } = this.queue;
-    const job = jobs.get(waiting.ids.get(waiting.first) ?? "");
-    if (job === undefined) return undefined;
+  /** Begins an attempt of a waiting job. */
+  take(job: StoredJob): void {
     this.#leave(job);
+    // A counter would give the same holds again after a backup is restored.
     this.#enter(job, "active", 1 + Math.floor(this.#context.random() * 2 ** 52));
     job.attempt += 1;
-    return job;
   }
 
   /** Undoes `take`. */
@@ -96,47 +132,98 @@ export class Steps {
     job.attempt -= 1;
   }
 
+  /** @param together the number of jobs that its worker had */
+  lose(job: StoredJob, together: number): void {
+    const isCharged = isGuilty(job.suspicion, together);
+    if (isCharged && job.attempt >= job.attempts) {
+      return this.fail(job, "its worker died, or was blocked for visibilityTimeoutMs, while it ran only this job");
+    }
+    job.suspicion = afterLoss(job.suspicion, together, this.#context.now);
+    // The timeout was pause enough.
+    this.release(job);
+    if (isCharged) job.attempt += 1;
+  }
+
   complete(job: StoredJob): void {
     const { id, keepIdMs } = job;
     if (keepIdMs === 0) return this.remove(job);
     this.#leave(job);
-    this.#grow(-job.data.length);
+    this.#passTurn(job);
+    this.#grow(id.length - sizeOf(job));
     job.data = "";
-    this.#enter(job, "completed", this.#context.after(keepIdMs).forget({ queue: this.queue.name, id }));
+    delete job.turn;
+    delete job.suspicion;
+    job.timer = this.#context.after(keepIdMs).forget({ queue: this.queue.name, id });
+    this.#enter(job, "completed", 0);
   }
 
-  fail(job: StoredJob, error: string): void {
+  fail(job: StoredJob, error: string, isFinal = false): void {
     this.#leave(job);
+    delete job.suspicion;
     const { attempt, attempts, backoffMs } = job;
-    if (attempt < attempts) {
+    if (attempt < attempts && !isFinal) {
       const doubled = Math.min(backoffMs * 2 ** Math.min(attempt - 1, 32), Math.max(backoffMs, jobLimits.backoffMs));
-      // The jitter separates jobs that failed together, for example because one of them crashed their worker.
+      // The jitter separates jobs that failed together.
       return this.#enqueue(job, Math.floor(doubled * (1 + this.#context.random() / 2)));
     }
+    this.#passTurn(job);
     job.error = error;
     this.#grow(error.length);
     this.#enter(job, "dead", append(this.queue.dead, job.id));
   }
 
-  /** Lets a delayed or dead job wait for a worker. */
+  /** Lets a delayed job wait for a worker. */
   wake(job: StoredJob): void {
+    this.#leave(job);
+    this.#enqueue(job, 0);
+  }
+
+  /** Gives a dead job all its attempts again, behind the other jobs of its key. */
+  retry(job: StoredJob): void {
     this.#leave(job);
     this.#grow(-job.error.length);
     job.error = "";
-    this.#enqueue(job, 0);
+    job.attempt = 0;
+    this.#join(job, 0);
   }
 
   remove(job: StoredJob): void {
     this.#leave(job);
+    if (job.stage !== "dead") this.#passTurn(job);
     this.queue.jobs.delete(job.id);
     this.#all.jobs -= 1;
-    this.#grow(-job.id.length - job.data.length - job.error.length);
+    this.#grow(-sizeOf(job));
     if (this.queue.jobs.size === 0) this.#all.byName.delete(this.queue.name);
   }
 
+  #join(job: StoredJob, delayMs: number): void {
+    const { turn, id } = job;
+    if (turn === undefined) return this.#enqueue(job, delayMs);
+    const { keys, blocked } = this.queue;
+    const earlier = keys.get(turn.key);
+    const line = earlier ?? newLine();
+    turn.position = append(line, id);
+    if (earlier !== undefined) return this.#enter(job, "blocked", append(blocked, id));
+    keys.set(turn.key, line);
+    this.#enqueue(job, delayMs);
+  }
+
+  /** Takes a job out of the line of its key, and unblocks the one that is then the first. */
+  #passTurn({ turn }: StoredJob): void {
+    const line = turn && this.queue.keys.get(turn.key);
+    if (turn === undefined || line === undefined) return;
+    removeAt(line, turn.position);
+    const next = firstOf(this.queue, line);
+    if (next === undefined) this.queue.keys.delete(turn.key);
+    if (next?.stage !== "blocked") return;
+    this.#leave(next);
+    this.#enqueue(next, Math.max(0, Math.ceil((next.turn?.dueMs ?? 0) - this.#context.now)));
+  }
+
   #enqueue(job: StoredJob, delayMs: number): void {
-    if (delayMs === 0) this.#enter(job, "waiting", append(this.queue.waiting, job.id));
-    else this.#enter(job, "delayed", this.#context.after(delayMs).wake({ queue: this.queue.name, id: job.id }));
+    if (delayMs === 0) return this.#enter(job, "waiting", append(this.queue.waiting, job.id));
+    job.timer = this.#context.after(delayMs).wake({ queue: this.queue.name, id: job.id });
+    this.#enter(job, "delayed", append(this.queue.delayed, job.id));
   }
 
   #enter(job: StoredJob, stage: Stage, place: number): void {
@@ -145,10 +232,13 @@ export class Steps {
     this.queue.counts[stage] += 1;
   }
 
-  #leave({ stage, place }: StoredJob): void {
+  #leave(job: StoredJob): void {
+    const { stage, place, timer } = job;
     this.queue.counts[stage] -= 1;
-    if (stage === "waiting" || stage === "dead") removeAt(this.queue[stage], place);
-    else if (stage !== "active") this.#context.cancel(place);
+    if (stage !== "active" && stage !== "completed") removeAt(this.queue[stage], place);
+    if (timer === undefined) return;
+    this.#context.cancel(timer);
+    delete job.timer;
   }
 
   #grow(sizeBytes: number): void {

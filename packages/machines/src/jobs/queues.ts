@@ -1,10 +1,12 @@
 /** The machine of all job queues of a cluster. */
 import { defineMachine, setTimerOf } from "../defined/definition.ts";
 import { decodeData } from "./job-data.ts";
+import { listed, page } from "./job-lists.ts";
 import { jobLimits, QueueFull, requireText, requireWhole } from "./limits.ts";
 import type { JobSettings, NewJob } from "./new-job.ts";
-import { newQueue, Steps, type Lease, type QueueContext, type Queues } from "./queue-state.ts";
+import { firstOf, fromVersion1, newQueue, Steps, type Lease, type QueueContext, type Queues } from "./queue-state.ts";
 import type { Stage, StoredJob, StoredQueue } from "./queue-state.ts";
+import { isolationOf, limitOf } from "./suspicion.ts";
 
 interface JobName {
   readonly queue: string;
@@ -18,9 +20,13 @@ export interface WorkerReport {
   readonly lease: number;
   readonly timeoutMs: number;
   readonly completed: readonly string[];
-  readonly failed: readonly (readonly [id: string, error: string])[];
-  /** Jobs that the worker has not started. */
+  readonly failed: readonly (readonly [id: string, error: string, isFinal?: boolean])[];
+  /** Jobs that the worker gives back for a reason that is not theirs. */
   readonly released: readonly string[];
+  /** Jobs that it has given up because its process was blocked, which any of them may have done. */
+  readonly lost: readonly string[];
+  /** Jobs of a lease that has expired in an outage. Their worker is well, so they are no suspects. */
+  readonly cleared: readonly string[];
   /** The number of further jobs that it wants. */
   readonly wanted: number;
 }
@@ -37,17 +43,14 @@ export interface Assignment {
   readonly lease: number;
   readonly jobs: readonly TakenJob[];
   readonly hasWaiting: boolean;
-}
-
-export interface DeadLetterPage {
-  readonly letters: readonly (Omit<TakenJob, "hold"> & { readonly error: string })[];
-  /** Where the next page begins; undefined after the last one. */
-  readonly next: number | undefined;
+  /** The worker gets no further job for now, because a suspect must run with fewer others. */
+  readonly isLimited: boolean;
 }
 
 export const queues = defineMachine(import.meta, {
   name: "synod/queues",
-  version: 1,
+  version: 2,
+  migrate: fromVersion1,
   initial: (): Queues => ({ byName: new Map(), jobs: 0, sizeBytes: 0 }),
   errors: { QueueFull },
   commands: {
@@ -61,11 +64,10 @@ export const queues = defineMachine(import.meta, {
     retry: (state, name: JobName, context: QueueContext) =>
       change(state, name, context, ["dead"], (steps, job) => {
         if (name.queue.startsWith(timerQueueOf(""))) return setTimerAgain(steps, job, context);
-        job.attempt = 0;
-        steps.wake(job);
+        steps.retry(job);
       }),
     remove: (state, name: JobName, context: QueueContext) =>
-      change(state, name, context, ["delayed", "waiting", "dead"], (steps, job) => steps.remove(job)),
+      change(state, name, context, ["blocked", "delayed", "waiting", "dead"], (steps, job) => steps.remove(job)),
     // Timers run the following commands.
     wake: (state, name: JobName, context: QueueContext) =>
       change(state, name, context, ["delayed"], (steps, job) => steps.wake(job)),
@@ -76,11 +78,15 @@ export const queues = defineMachine(import.meta, {
   },
   queries: {
     counts(state, name: string) {
-      const { waiting, delayed, active, dead } = (state.byName.get(name) ?? newQueue(name)).counts;
-      return { waiting, delayed, active, dead };
+      const { blocked, waiting, delayed, active, dead } = (state.byName.get(name) ?? newQueue(name)).counts;
+      return { waiting: waiting + blocked, delayed, active, dead };
     },
     hasWaiting: (state, name: string) => (state.byName.get(name)?.counts.waiting ?? 0) > 0,
-    deadLetters,
+    job(state, { queue, id }: JobName) {
+      const job = state.byName.get(queue)?.jobs.get(id);
+      return job && listed(job);
+    },
+    page,
   },
 });
 
@@ -96,21 +102,23 @@ export function requireJobSettings({ delayMs, attempts, backoffMs, keepIdMs, max
 
 /** Returns false for a duplicate. */
 function add(state: Queues, input: NewJob, context: QueueContext): boolean {
-  const { queue: name, id, data, delayMs, attempts, backoffMs, keepIdMs } = input;
+  const { queue: name, id, key, data, delayMs, attempts, backoffMs, keepIdMs } = input;
   requireText("queue", name);
   requireText("id", id);
+  if (key !== undefined) requireText("key", key);
   requireText("data", data, jobLimits.dataBytes);
   requireJobSettings(input);
   const queue = state.byName.get(name) ?? newQueue(name);
   if (queue.jobs.has(id)) return false;
   requireRoom(state, queue, input);
   const job: StoredJob = { id, data, attempts, backoffMs, keepIdMs, attempt: 0, stage: "waiting", place: 0, error: "" };
+  if (key !== undefined) job.turn = { key, position: 0, dueMs: context.now + delayMs };
   new Steps(state, queue, context).add(job, delayMs);
   return true;
 }
 
-function requireRoom(state: Queues, queue: StoredQueue, { id, data, maxJobs, maxBytes }: NewJob): void {
-  const sizeBytes = id.length + data.length;
+function requireRoom(state: Queues, queue: StoredQueue, { id, key = "", data, maxJobs, maxBytes }: NewJob): void {
+  const sizeBytes = id.length + key.length + data.length;
   let limit: string | undefined;
   if (queue.jobs.size >= maxJobs) limit = `it may have ${maxJobs} jobs (maxJobs)`;
   else if (queue.sizeBytes + sizeBytes > maxBytes) limit = `it may have ${maxBytes} bytes (maxBytes)`;
@@ -138,8 +146,12 @@ function work(state: Queues, report: WorkerReport, context: QueueContext): Assig
     queue.leases.delete(report.lease);
     settle(steps, held, report);
   }
+  for (const id of report.cleared) {
+    const job = queue.jobs.get(id);
+    if (job !== undefined) delete job.suspicion;
+  }
   const lease = held ?? { timer: 0, ids: new Set() };
-  const jobs = take(steps, lease, report.wanted);
+  const { jobs, isLimited } = take(steps, lease, report.wanted, context.now);
   let number = 0;
   if (lease.ids.size > 0) {
     // A counter would give the same numbers again after a backup is restored, while their first workers still run.
@@ -148,31 +160,48 @@ function work(state: Queues, report: WorkerReport, context: QueueContext): Assig
     lease.timer = context.after(report.timeoutMs).expire({ queue: queue.name, lease: number });
     queue.leases.set(number, lease);
   }
-  return { isLost: report.lease !== 0 && !held, lease: number, jobs, hasWaiting: queue.counts.waiting > 0 };
+  return { isLost: report.lease !== 0 && !held, lease: number, jobs, hasWaiting: queue.counts.waiting > 0, isLimited };
 }
 
-function settle(steps: Steps, { ids }: Lease, { completed, failed, released }: WorkerReport): void {
+function settle(steps: Steps, { ids, isolations }: Lease, { completed, failed, released, lost }: WorkerReport): void {
   const { jobs } = steps.queue;
+  const together = ids.size;
   const end = (id: string, step: (job: StoredJob) => void): void => {
     const job = jobs.get(id);
-    if (job !== undefined && ids.delete(id)) step(job);
+    if (job === undefined || !ids.delete(id)) return;
+    isolations?.delete(id);
+    step(job);
   };
   for (const id of completed) end(id, (job) => steps.complete(job));
-  for (const [id, error] of failed) end(id, (job) => steps.fail(job, String(error).slice(0, jobLimits.errorLength)));
+  for (const [id, error, isFinal] of failed) {
+    end(id, (job) => steps.fail(job, String(error).slice(0, jobLimits.errorLength), isFinal));
+  }
   for (const id of released.toReversed()) end(id, (job) => steps.release(job));
+  for (const id of lost.toReversed()) end(id, (job) => steps.lose(job, together));
 }
 
-function take(steps: Steps, { ids }: Lease, wanted: number): TakenJob[] {
-  const taken: TakenJob[] = [];
-  for (let sizeBytes = 0; taken.length < wanted && sizeBytes < jobLimits.pageBytes;) {
-    const job = steps.take();
+function take(steps: Steps, lease: Lease, wanted: number, nowMs: number): Pick<Assignment, "jobs" | "isLimited"> {
+  const { ids } = lease;
+  const jobs: TakenJob[] = [];
+  let maxJobs = limitOf(lease.isolations?.values() ?? [], nowMs);
+  for (let sizeBytes = 0; jobs.length < wanted && sizeBytes < jobLimits.pageBytes; ) {
+    const job = firstOf(steps.queue, steps.queue.waiting);
     if (job === undefined) break;
-    const { id, data, attempt, place: hold } = job;
+    const { id, data, suspicion } = job;
+    // No job overtakes a suspect, so that some worker soon has room for it.
+    if (ids.size >= Math.min(maxJobs, limitOf(suspicion ? [suspicion] : [], nowMs))) return { jobs, isLimited: true };
+    const isolation = suspicion && isolationOf(suspicion, ids.size, nowMs);
+    if (isolation !== undefined) {
+      lease.isolations ??= new Map();
+      lease.isolations.set(id, isolation);
+      maxJobs = Math.min(maxJobs, isolation.maxJobs);
+    }
+    steps.take(job);
     ids.add(id);
-    taken.push({ id, data, attempt, hold });
+    jobs.push({ id, data, attempt: job.attempt, hold: job.place });
     sizeBytes += id.length + data.length;
   }
-  return taken;
+  return { jobs, isLimited: false };
 }
 
 function expire(state: Queues, input: Pick<WorkerReport, "queue" | "lease">, context: QueueContext): void {
@@ -182,9 +211,9 @@ function expire(state: Queues, input: Pick<WorkerReport, "queue" | "lease">, con
   queue.leases.delete(input.lease);
   context.cancel(lease.timer);
   const steps = new Steps(state, queue, context);
-  for (const id of lease.ids) {
+  for (const id of [...lease.ids].toReversed()) {
     const job = queue.jobs.get(id);
-    if (job !== undefined) steps.fail(job, "its worker died, or did not reach the cluster within visibilityTimeoutMs");
+    if (job !== undefined) steps.lose(job, lease.ids.size);
   }
 }
 
@@ -239,20 +268,4 @@ function change(
   if (queue === undefined || job === undefined || !stages.includes(job.stage)) return false;
   step(new Steps(state, queue, context), job);
   return true;
-}
-
-function deadLetters(state: Queues, input: { readonly queue: string; readonly from: number }): DeadLetterPage {
-  requireWhole("from", input.from, 0, Number.MAX_SAFE_INTEGER);
-  const { dead, jobs } = state.byName.get(input.queue) ?? newQueue(input.queue);
-  const letters = [];
-  let position = Math.max(input.from, dead.first);
-  const end = Math.min(dead.end, position + jobLimits.pageJobs);
-  for (let sizeBytes = 0; position < end && sizeBytes < jobLimits.pageBytes; position++) {
-    const job = jobs.get(dead.ids.get(position) ?? "");
-    if (job === undefined) continue;
-    const { id, data, attempt, error } = job;
-    letters.push({ id, data, attempt, error });
-    sizeBytes += id.length + data.length + error.length;
-  }
-  return { letters, next: position < dead.end ? position : undefined };
 }

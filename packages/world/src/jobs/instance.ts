@@ -78,6 +78,7 @@ export class Instance extends JobPerson {
         this.#startProcess();
       };
       const way = randomness.pick(["ends", "closes", "pauses"]);
+      this.#options.queue.mayLose();
       if (way === "ends") return restart();
       if (way === "closes") return run(this.#close(randomness.pick([0, 2000])), () => this.after(0, restart), ignore);
       const pauseMs = randomness.integer(0, 2 * timeoutMs.most);
@@ -101,26 +102,31 @@ export class Instance extends JobPerson {
     const concurrency = randomness.pick([1, 3, 8]);
     const unreported: Handling[] = [];
     let running = 0;
+    const visibilityTimeoutMs = randomness.integer(timeoutMs.least, timeoutMs.most);
     const link = this.link(() => {
-      const reported = [...unreported];
-      return () => unreported.splice(0, reported.length).forEach((each) => (each.isReported = true));
+      const [reported, sentAt] = [unreported.length, now()];
+      return () => {
+        if (now() - sentAt >= visibilityTimeoutMs / 3) queue.mayLose();
+        for (const each of unreported.splice(0, reported)) each.isReported = true;
+      };
     });
-    const start = (job: TakenJob, { signal }: AbortController, ended: (error?: string) => void): void => {
+    const start = (job: TakenJob, { signal }: AbortController, ended: (error?: string, isFinal?: boolean) => void): void => {
       const isAwake = (): boolean => !process.isOver && now() > this.#awakeAt;
-      const handling: Handling = { ...job, startedAt: now(), signal, isAwake };
+      const handling: Handling = { ...job, startedAt: now(), signal, isAwake, wasAwake: isAwake() };
       queue.starts(handling);
       reached(job.attempt === 1 ? "jobs-started" : "jobs-repeated");
       if (++running > concurrency) report("queue", `${this.name} runs ${running} jobs, but may run ${concurrency}`);
       signal.addEventListener("abort", () => reached("jobs-lost"));
       this.after(randomness.integer(0, randomness.pick([0, 0, 50, 50, 50, 2000])), () => {
-        handling.ended = { hasFailed: randomness.chance(0.25), at: now() };
+        const hasFailed = randomness.chance(0.25);
+        const isFinal = hasFailed && randomness.chance(0.2);
+        handling.ended = { hasFailed, isFinal, at: now() };
         unreported.push(handling);
         running -= 1;
-        ended(handling.ended.hasFailed ? "it has failed" : undefined);
+        ended(hasFailed ? "it has failed" : undefined, isFinal);
       });
     };
-    const visibilityTimeoutMs = randomness.integer(timeoutMs.least, timeoutMs.most);
-    return new WorkerLoop(link, { queue: queueName, concurrency, visibilityTimeoutMs, start, onError: ignore });
+    return new WorkerLoop(link, { queue: queueName, concurrency, visibilityTimeoutMs, start, onError: () => queue.mayLose() });
   }
 
   #joinSchedule(): void {

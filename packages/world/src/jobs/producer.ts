@@ -64,6 +64,7 @@ export class Producer extends JobPerson {
     const job = {
       id: sharesId ? `shared ${randomness.integer(1, 4)}` : data,
       data,
+      key: randomness.pick([undefined, undefined, "one", "other"]),
       delayMs: randomness.pick([0, 0, 0, 100, 700]),
       attempts: randomness.integer(1, 4),
       backoffMs: randomness.pick([0, 20, 150]),
@@ -72,6 +73,7 @@ export class Producer extends JobPerson {
     this.#options.queue.adds(added);
     const input = { queue, ...job, ...limits, ...(sharesId ? {} : { keepIdMs: randomness.pick([0, 50]) }) };
     added.outcome = (yield* command(this.link(), queues, "add", input, never)) ? "added" : "duplicate";
+    added.answeredAt = this.#options.now();
     this.#options.reached(added.outcome === "added" ? "jobs-added" : "jobs-duplicate");
   }
 
@@ -79,9 +81,9 @@ export class Producer extends JobPerson {
     const link = this.link();
     const counts = { machine: queues, name: "counts", input: queue } as const;
     yield* until(link, counts, ({ waiting, delayed, active }) => waiting + delayed + active === 0 || undefined, never);
-    const letters = { machine: queues, name: "deadLetters", input: { queue, from: 0 } } as const;
+    const letters = { machine: queues, name: "page", input: { queue, stage: "dead" } } as const;
     const page = yield* until(link, letters, (answer) => answer, never);
-    if (page.letters.length > 0) this.#options.reached("jobs-dead");
-    this.dead = new Map(page.letters.map(({ data, attempt }) => [data, attempt]));
+    if (page.jobs.length > 0) this.#options.reached("jobs-dead");
+    this.dead = new Map(page.jobs.map(({ data, attempt }) => [data, attempt]));
   }
 }

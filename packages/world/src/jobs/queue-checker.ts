@@ -8,10 +8,12 @@ import type { Report } from "../base/violation.ts";
 export interface Addition {
   readonly id: string;
   readonly data: string;
+  readonly key: string | undefined;
   readonly delayMs: number;
   readonly attempts: number;
   readonly backoffMs: number;
   readonly calledAt: number;
+  answeredAt?: number;
   outcome: "unknown" | "added" | "duplicate";
 }
 
@@ -20,19 +22,26 @@ export interface Handling {
   readonly id: string;
   readonly data: string;
   readonly attempt: number;
+  readonly hold: number;
   readonly startedAt: number;
   readonly signal: AbortSignal;
   /** Whether its process runs, so that it can be told of a lost job. */
   readonly isAwake: () => boolean;
-  ended?: { readonly hasFailed: boolean; readonly at: number };
+  /** Whether it did at the start. */
+  readonly wasAwake: boolean;
+  ended?: { readonly hasFailed: boolean; readonly isFinal: boolean; readonly at: number };
   /** The worker has sent a command after the handler ended, and has got the answer. */
   isReported?: true;
 }
+
+/** Only the third loss in a row can cost an attempt. */
+const lossesUntilCharge = 3;
 
 export class QueueChecker {
   readonly #report: (message: string) => void;
   readonly #skewMs: number;
   readonly #jobs = new Map<string, { readonly added: Addition; readonly handlings: Handling[] }>();
+  #losses = 0;
 
   /** @param skewMs the largest difference between the clocks of two nodes */
   constructor(report: Report, skewMs: number) {
@@ -42,6 +51,11 @@ export class QueueChecker {
 
   adds(added: Addition): void {
     this.#jobs.set(added.data, { added, handlings: [] });
+  }
+
+  /** A worker may have lost a lease, also with jobs that it has never seen. */
+  mayLose(): void {
+    this.#losses += 1;
   }
 
   starts(handling: Handling): void {
@@ -54,8 +68,9 @@ export class QueueChecker {
     if (startedAt + this.#skewMs < added.calledAt + added.delayMs) this.#report(`${name} starts before its delay`);
     for (const other of handlings) {
       const { ended, signal, isAwake } = other;
-      if (other.attempt === attempt) this.#report(`${name} starts twice`);
-      if (other.attempt >= attempt || signal.aborted) continue;
+      if (other.hold === handling.hold) this.#report(`${name} starts twice`);
+      // A paused process may start a job that it has lost long ago, and is told afterwards.
+      if (other.attempt > attempt || signal.aborted || !handling.wasAwake) continue;
       if (ended === undefined && isAwake())
         this.#report(`${name} starts while attempt ${other.attempt} runs, whose signal has not fired`);
       const backoffMs = added.backoffMs * 2 ** (other.attempt - 1);
@@ -76,6 +91,8 @@ export class QueueChecker {
         this.#report(`${stored.get(added.id)} and ${data} were both added with the id ${added.id}`);
       stored.set(added.id, data);
       this.#checkEnd(added, handlings, attempts);
+      this.#checkCharges(data, handlings, attempts);
+      this.#checkTurn(added, handlings);
     }
     for (const { added } of this.#jobs.values()) {
       if (added.outcome !== "duplicate" || stored.has(added.id)) continue;
@@ -84,18 +101,43 @@ export class QueueChecker {
   }
 
   #checkEnd({ data, attempts }: Addition, handlings: readonly Handling[], deadAfter: number | undefined): void {
-    const last = Math.max(0, ...handlings.map(({ attempt }) => attempt));
-    const succeeded = handlings.filter(({ ended }) => ended?.hasFailed === false);
-    const completed = succeeded.find(({ isReported, signal }) => isReported && !signal.aborted);
-    if (completed !== undefined && (completed.attempt < last || deadAfter !== undefined)) {
-      const then = deadAfter === undefined ? "ran again" : "is a dead letter";
-      this.#report(
-        `${data} ${then}, although attempt ${completed.attempt} was completed and its worker was told of no loss`,
-      );
+    const confirmed = handlings.filter(isConfirmed);
+    const completed = confirmed.find(({ ended }) => ended?.hasFailed === false);
+    const last = completed ?? confirmed.find(({ ended }) => ended?.isFinal);
+    const ranAgain = last !== undefined && handlings.some((each) => each.wasAwake && each.startedAt > last.startedAt);
+    if (ranAgain || (completed !== undefined && deadAfter !== undefined)) {
+      const then = ranAgain ? "ran again" : "is a dead letter";
+      this.#report(`${data} ${then}, although attempt ${last?.attempt} was its last and its worker was told of no loss`);
     }
-    if (deadAfter === undefined && !succeeded.some(({ attempt }) => attempt === last))
+    const latest = Math.max(0, ...handlings.map(({ attempt }) => attempt));
+    if (deadAfter === undefined && !handlings.some(({ ended, attempt }) => ended?.hasFailed === false && attempt === latest))
       this.#report(`${data} is lost: it has left the queue, but its last attempt did not succeed`);
-    if (deadAfter !== undefined && deadAfter !== attempts)
+    const isFinal = handlings.some(({ ended, attempt }) => ended?.isFinal && attempt === deadAfter);
+    if (deadAfter !== undefined && deadAfter !== attempts && !isFinal)
       this.#report(`${data} is a dead letter after ${deadAfter} of ${attempts} attempts`);
   }
+
+  /** An attempt is charged if it has failed, or if the job may have been lost alone after two earlier losses. */
+  #checkCharges(data: string, handlings: readonly Handling[], deadAfter: number | undefined): void {
+    const charged = deadAfter ?? Math.max(0, ...handlings.map(({ attempt }) => attempt - 1));
+    for (let attempt = 1; attempt <= charged; attempt++) {
+      if (handlings.some((each) => each.attempt === attempt && each.ended?.hasFailed)) continue;
+      if (this.#losses < lossesUntilCharge) this.#report(`${data} is charged for attempt ${attempt}, which has not failed`);
+    }
+  }
+
+  /** A job does not start before the jobs with its key that were added before it have ended for good. */
+  #checkTurn({ data, key, calledAt }: Addition, handlings: readonly Handling[]): void {
+    const startedAt = handlings[0]?.startedAt ?? Infinity;
+    for (const { added, handlings: earlier } of this.#jobs.values()) {
+      if (key === undefined || added.key !== key || (added.answeredAt ?? Infinity) >= calledAt) continue;
+      if (earlier.some((each) => isConfirmed(each) && (each.ended?.at ?? 0) > startedAt))
+        this.#report(`${data} starts before ${added.data} has ended, which has the same key and was added earlier`);
+    }
+  }
+}
+
+/** Whether the cluster has counted the outcome. */
+function isConfirmed({ isReported, signal }: Handling): boolean {
+  return isReported === true && !signal.aborted;
 }

@@ -1,0 +1,56 @@
+/** What programs can read about the jobs of a queue. */
+import { jobLimits, requireWhole } from "./limits.ts";
+import type { Line } from "./line.ts";
+import { newQueue, sizeOf, type Queues, type Stage, type StoredJob, type StoredQueue } from "./queue-state.ts";
+
+export interface ListedJob extends Readonly<Pick<StoredJob, "id" | "data" | "stage" | "attempt" | "error">> {
+  readonly key: string | undefined;
+}
+
+export interface PageRequest {
+  readonly queue: string;
+  readonly stage: Exclude<Stage, "completed">;
+  /** The `next` of the page before; undefined for the first one. */
+  readonly from?: number | undefined;
+}
+
+export interface JobPage {
+  readonly jobs: readonly ListedJob[];
+  /** The number of all jobs in this stage. */
+  readonly total: number;
+  /** Where the next page begins; undefined after the last one. */
+  readonly next: number | undefined;
+}
+
+type Placed = readonly [place: number, job: StoredJob | undefined];
+
+export function listed({ id, data, stage, attempt, error, turn }: StoredJob): ListedJob {
+  return { id, data, stage, attempt, error, key: turn?.key };
+}
+
+export function page(state: Queues, { queue: name, stage, from = Number.MIN_SAFE_INTEGER }: PageRequest): JobPage {
+  requireWhole("from", from, Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+  const queue = state.byName.get(name) ?? newQueue(name);
+  const total = queue.counts[stage];
+  const jobs: ListedJob[] = [];
+  let [sizeBytes, positions] = [0, 0];
+  for (const [place, job] of stage === "active" ? inLeases(queue, from) : inLine(queue, queue[stage], from)) {
+    const isFull = jobs.length >= jobLimits.pageJobs || sizeBytes >= jobLimits.pageBytes;
+    if (isFull || ++positions > jobLimits.pagePositions) return { jobs, total, next: place };
+    if (job === undefined) continue;
+    jobs.push(listed(job));
+    sizeBytes += sizeOf(job);
+  }
+  return { jobs, total, next: undefined };
+}
+
+function* inLine({ jobs }: StoredQueue, { first, end, ids }: Line, from: number): Iterable<Placed> {
+  for (let place = Math.max(from, first); place < end; place++) yield [place, jobs.get(ids.get(place) ?? "")];
+}
+
+/** Active jobs are few, and have no line, which would cost each job further writes. */
+function inLeases({ jobs, leases }: StoredQueue, from: number): Iterable<Placed> {
+  const active = [...leases.values()].flatMap(({ ids }) => [...ids].flatMap((id) => jobs.get(id) ?? []));
+  const placed = active.map((job): Placed => [job.place, job]);
+  return placed.filter(([place]) => place >= from).toSorted(([one], [other]) => one - other);
+}
