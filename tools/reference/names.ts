@@ -26,7 +26,7 @@ export const sections: readonly Section[] = [
   section(
     "Queues and schedules",
     "synod",
-    "Queue QueueOptions AddOptions Job WorkOptions QueueWorker Schedule ScheduledRun",
+    "Queue QueueOptions AddOptions Job JobInfo WorkOptions QueueWorker Schedule ScheduledRun",
   ),
   section("Unit tests", "synod/client/testing", "testCluster TestCluster TestClusterOptions"),
   section("Testing a machine", "synod/simulator", "testMachine MachineTest"),

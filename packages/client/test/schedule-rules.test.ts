@@ -21,6 +21,29 @@ test.each<[string, Rule, string, string]>([
   ["a listed time that repeats counts once", twice, "2030-10-27T00:00:00Z", "2030-10-27T13:00:00Z"],
   ["a step follows the clock", { ...berlin, cron: "0 2-22/4 * * *" }, "2030-03-30T21:00:00Z", "2030-03-31T04:00:00Z"],
   ["an hourly rule runs in both repeated hours", hourly, "2030-10-27T00:00:00Z", "2030-10-27T01:00:00Z"],
+  // Quartz's CronTrigger tutorial: "5/15" means 5, 20, 35 and 50.
+  ["a step may begin at a number", { cron: "5/15 * * * *" }, "2030-01-01T03:35:00Z", "2030-01-01T03:50:00Z"],
+  ["and begins there again", { cron: "5/15 * * * *" }, "2030-01-01T03:50:00Z", "2030-01-01T04:05:00Z"],
+  ["0/1 is every minute", { cron: "0 0/1 * * * ?" }, "2030-01-01T03:00:00Z", "2030-01-01T03:01:00Z"],
+  // Vixie's cron(8): jobs of the skipped time run right after the change. In Nuuk, 23:00 becomes 00:00 at 01:00 UTC.
+  [
+    "a gap may end at midnight",
+    { cron: "30 23 * * *", timeZone: "America/Nuuk" },
+    "2030-03-30T01:30:00Z",
+    "2030-03-31T01:00:00Z",
+  ],
+  [
+    "the run after that gap",
+    { cron: "30 23 * * *", timeZone: "America/Nuuk" },
+    "2030-03-31T01:00:00Z",
+    "2030-04-01T00:30:00Z",
+  ],
+  [
+    "a day with all its runs in the gap has one",
+    { ...berlin, cron: "*/30 2 * * *" },
+    "2030-03-30T01:30:00Z",
+    "2030-03-31T01:00:00Z",
+  ],
 ])("%s", (_name, rule, after, next) => {
   expect(new Date(nextTime(encodeRule(rule), Date.parse(after)))).toEqual(new Date(next));
 });

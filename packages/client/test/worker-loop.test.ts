@@ -16,6 +16,7 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
   const ends = new Map<string, () => void>();
   const checks = new Map<string, () => boolean>();
   const clock = { nowMs: 0 };
+  let tick = (): void => undefined;
   const link: Link = {
     session: {
       submitCommand(encode, _decode, resolve, reject) {
@@ -28,7 +29,7 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
       },
       submitQuery: (_encode, _decode, resolve) => resolve([2, { answer: true }] as never),
     },
-    time: { now: () => clock.nowMs, every: () => () => undefined },
+    time: { now: () => clock.nowMs, every: (_ms, run) => ((tick = run), () => undefined) },
     isClosed: () => false,
     soon: (run) => run(),
     generation,
@@ -40,6 +41,14 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
   return {
     loop,
     clock,
+    pass(ms: number, stepMs: number): void {
+      for (let left = ms; left > 0; left -= stepMs) {
+        clock.nowMs += stepMs;
+        tick();
+      }
+    },
+    answerWith: (answer: object) =>
+      sent.shift()?.resolve({ answer: { jobs: [], hasWaiting: true, ...answer } } as never),
     mayStart: (id: string) => checks.get(id)?.(),
     fail: (failure: unknown) => sent.shift()?.reject(failure),
     end: (id: string) => ends.get(id)?.(),
@@ -118,5 +127,35 @@ test("a job does not start if an earlier handler has blocked the worker beyond t
   expect([mayStart("b"), mayStart("b")]).toEqual([false, false]);
   expect(errors).toMatchObject([{ _tag: "JobLost", id: "b" }]);
   for (const id of ["a", "b"]) end(id);
-  expect([answer(7), answer(0)]).toMatchObject([{ failed: [["b", expect.any(String)]] }, { completed: ["a"] }]);
+  expect([answer(7), answer(0)]).toMatchObject([{ failed: [], released: ["b"] }, { completed: ["a"] }]);
+});
+
+const ignore = (): void => undefined;
+
+test("a worker that closes without a deadline gives its running jobs back at once", () => {
+  const { answer, loop } = scriptedWorker(() => 0, ignore);
+  answer(7, "a", "b");
+  run(loop.close(0), ignore, rethrow);
+  const reports = [answer(7), answer(0)].map((report) => Object(report));
+  expect(reports.flatMap(({ released = [] }) => released)).toEqual(["a", "b"]);
+});
+
+test.each([
+  { cause: "an outage", stepMs: 250, cleared: ["a", "b"] },
+  { cause: "a blocked process", stepMs: 40_000, cleared: [] },
+])("a worker whose lease has expired through $cause clears the jobs $cleared", ({ stepMs, cleared }) => {
+  const { answer, answerWith, end, pass } = scriptedWorker(() => 0, ignore);
+  answer(7, "a", "b");
+  pass(40_000, stepMs);
+  answerWith({ isLost: true, lease: 0 });
+  end("a");
+  expect(answer(0)).toMatchObject({ lease: 0, cleared });
+});
+
+test("a worker that must leave room for a suspect asks again only after a while", () => {
+  const { answer, answerWith, pass } = scriptedWorker(() => 0);
+  answerWith({ lease: 7, jobs: [{ id: "a" }], isLimited: true });
+  expect(answer(7)).toBeUndefined();
+  pass(500, 250);
+  expect(answer(7)).toMatchObject({ wanted: 1 });
 });

@@ -169,8 +169,9 @@ describe("a queue", () => {
     const block = (): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 550);
     await using _ = queue.work(block, { visibilityTimeoutMs: 500, onError: lost.resolve });
     await queue.add("data");
-    await hasCounts(queue, { dead: 1 });
     expect(await lost.promise).toBeInstanceOf(JobLost);
+    // Only the third loss in a row is charged.
+    await expect.poll(() => queue.counts(), { timeout: 15_000 }).toEqual({ ...none, dead: 1 });
   });
 
   test("fires the signal of a job that outlasts the deadline of close, and gives the job back", async () => {
@@ -332,5 +333,5 @@ test("a worker that holds no job lets a lease expire that covers one, as after a
   });
   const started = Promise.withResolvers<number>();
   await using _ = queue.work(({ attempt }) => started.resolve(attempt), { visibilityTimeoutMs: 1500 });
-  expect(await started.promise).toBe(2);
+  expect(await started.promise).toBe(1);
 });

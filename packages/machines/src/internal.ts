@@ -35,7 +35,7 @@ export { encodeRecordCommand, encodeRecordQuery, hasRecordCommand } from "./reco
 export type { RecordCall, RecordDefinition } from "./records/definition.ts";
 export { jobLimits, QueueFull, requireText, requireWhole } from "./jobs/limits.ts";
 export { queues, requireJobSettings } from "./jobs/queues.ts";
-export type { JobPage, ListedJob, PageRequest } from "./jobs/job-lists.ts";
+export type { JobPage, ListedJob, JobPageRequest } from "./jobs/job-lists.ts";
 export type { TakenJob, WorkerReport } from "./jobs/queues.ts";
 export type { JobSettings } from "./jobs/new-job.ts";
 export { schedules, type ScheduleStatus } from "./jobs/schedules.ts";

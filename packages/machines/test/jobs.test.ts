@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { NewJob } from "../src/jobs/new-job.ts";
 import { queues, type Assignment, type WorkerReport } from "../src/jobs/queues.ts";
+import type { JobPage } from "../src/jobs/job-lists.ts";
 import { schedules } from "../src/jobs/schedules.ts";
 import { oneExecutor } from "./one-executor.ts";
 
@@ -11,7 +12,16 @@ const queue = "mails";
 function newQueue() {
   const executor = oneExecutor({ ...queues, queries: { ...queues.queries, all: (state: never) => state } });
   const settings = { delayMs: 0, attempts: 1, backoffMs: 0, keepIdMs: 0, maxJobs: 100, maxBytes: 2 ** 22 };
-  const nothing = { lease: 0, timeoutMs: hourMs, completed: [], failed: [], released: [], wanted: 0 };
+  const nothing = {
+    lease: 0,
+    timeoutMs: hourMs,
+    completed: [],
+    failed: [],
+    released: [],
+    lost: [],
+    cleared: [],
+    wanted: 0,
+  };
   return {
     ...executor,
     add: (id: string, job?: Partial<NewJob>) => executor.command("add", { queue, id, data: "x", ...settings, ...job }),
@@ -25,7 +35,7 @@ describe("a queue", () => {
     const { add, work } = newQueue();
     for (const id of ["a", "b", "c"]) add(id);
     work({ lease: work({ wanted: 2 }).lease, released: ["a", "b"] });
-    expect(work({ wanted: 3 }).jobs).toEqual(["a", "b", "c"].map((id) => ({ id, data: "x", attempt: 1 })));
+    expect(work({ wanted: 3 }).jobs).toMatchObject(["a", "b", "c"].map((id) => ({ id, data: "x", attempt: 1 })));
   });
 
   test("leaves an active job to its worker", () => {
@@ -69,8 +79,8 @@ describe("a queue", () => {
 
   test("leaves nothing that counts towards the limits of all queues when its jobs are gone", () => {
     const { add, work, command, timers, query } = newQueue();
-    add("done");
-    add("delayed", { delayMs: hourMs });
+    add("done", { key: "k" });
+    add("delayed", { key: "k", delayMs: hourMs });
     work({ lease: work({ wanted: 1 }).lease, completed: ["done"] });
     command("remove", { queue, id: "delayed" });
     expect([query("all"), timers()]).toEqual([queues.initial(), 0]);
@@ -81,6 +91,93 @@ describe("a queue", () => {
     for (const id of ["a", "b"]) add(id, { data: "x".repeat(512 * 1024) });
     const { jobs, hasWaiting } = work({ wanted: 2 });
     expect([jobs.length, hasWaiting]).toEqual([1, true]);
+  });
+});
+
+const idsOf = ({ jobs }: Assignment | JobPage): string[] => jobs.map(({ id }) => id);
+const upTo = (count: number): string[] => Array.from({ length: count }, (_, index) => String(index));
+
+describe("a job", () => {
+  test("has another hold each time that it is taken", () => {
+    const { add, work, command } = newQueue();
+    add("a");
+    const first = work({ wanted: 1 });
+    const second = work({ lease: first.lease, released: ["a"], wanted: 1 });
+    const holds = [first, second].map(({ jobs }) => command("holds", { queue, id: "a", hold: jobs[0]?.hold }));
+    expect(holds).toEqual([false, true]);
+  });
+
+  test("waits for the earlier ones with its key, also through their backoff, and keeps its own delay", () => {
+    const { add, work, command, setTime } = newQueue();
+    add("a", { key: "k", attempts: 2, backoffMs: 10 });
+    for (const id of ["b", "c"]) add(id, { key: "k" });
+    add("d", { key: "k", delayMs: 1000 });
+    command("remove", { queue, id: "b" });
+    expect(idsOf(work({ lease: work({ wanted: 9 }).lease, failed: [["a", "error"]], wanted: 9 }))).toEqual([]);
+    setTime(100);
+    const afterDeath = work({ lease: work({ wanted: 9 }).lease, failed: [["a", "error"]], wanted: 9 });
+    expect(idsOf(afterDeath)).toEqual(["c"]);
+    command("retry", { queue, id: "a" });
+    expect(idsOf(work({ lease: afterDeath.lease, completed: ["c"], wanted: 9 }))).toEqual([]);
+    setTime(1000);
+    expect(idsOf(work({ wanted: 9 }))).toEqual(["d"]);
+  });
+});
+
+describe("lost jobs", () => {
+  /** `lose` takes jobs for a worker that dies. */
+  function withLosses(ids: readonly string[], job?: Partial<NewJob>) {
+    const machine = newQueue();
+    for (const id of ids) machine.add(id, job);
+    let nowMs = 0;
+    const pass = (ms: number): unknown => machine.setTime((nowMs += ms));
+    const lose = (wanted = 100): string[] => {
+      const taken = idsOf(machine.work({ wanted, timeoutMs: 10 }));
+      pass(10);
+      return taken;
+    };
+    return { ...machine, pass, lose };
+  }
+
+  test("all go on at once after a first loss, with all their attempts", () => {
+    const { lose, work } = withLosses(upTo(50));
+    lose();
+    expect(work({ wanted: 100 }).jobs).toMatchObject(upTo(50).map((id) => ({ id, attempt: 1 })));
+  });
+
+  test.each([["0"], ["19"], ["3", "4", "11"]])(
+    "become dead letters only if they kill their worker: %s",
+    (...killers) => {
+      const { work, pass, query } = withLosses(upTo(20));
+      for (let round = 0; round < 40; round++) {
+        const taken = work({ wanted: 20, timeoutMs: 10 });
+        if (idsOf(taken).some((id) => killers.includes(id))) pass(10);
+        else work({ lease: taken.lease, completed: idsOf(taken) });
+      }
+      expect(query("counts", queue)).toEqual({ waiting: 0, delayed: 0, active: 0, dead: killers.length });
+      expect(idsOf(query("page", { queue, stage: "dead" }) as JobPage)).toEqual(killers);
+    },
+  );
+
+  test("cost nothing if their worker clears them, however often", () => {
+    const { lose, work } = withLosses(["a"]);
+    for (let round = 0; round < 5; round++) {
+      expect(lose()).toEqual(["a"]);
+      work({ cleared: ["a"] });
+    }
+  });
+
+  test("wait only for a while for a busy worker, and keep an idle one to themselves only for a while", () => {
+    for (const isBusy of [true, false]) {
+      const { add, work, lose, pass } = withLosses(isBusy ? ["long"] : []);
+      const { lease } = work({ wanted: 1 });
+      for (const id of ["suspect", "next"]) add(id);
+      for (const _ of upTo(2)) lose(1);
+      const limited = work({ lease, wanted: 9 });
+      expect([idsOf(limited), limited.isLimited]).toEqual([isBusy ? [] : ["suspect"], true]);
+      pass(5000);
+      expect(idsOf(work({ lease: limited.lease, wanted: 9 }))).toEqual(isBusy ? ["suspect", "next"] : ["next"]);
+    }
   });
 });
 

@@ -66,7 +66,7 @@ test("a worker keeps its jobs beyond the timeout, and another one gets them afte
   await expect.poll(() => done, soon).toEqual(["job 4 in attempt 1"]);
   stuck.kill("SIGKILL");
   await isEmpty(queue);
-  expect(done.slice(1)).toEqual(upTo(3).map((data) => `job ${data} in attempt 2`));
+  expect(done.slice(1)).toEqual(upTo(3).map((data) => `job ${data} in attempt 1`));
 });
 
 test("without a majority a worker is told that its job is lost, and runs it again afterwards", async () => {

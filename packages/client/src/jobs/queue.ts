@@ -2,7 +2,7 @@
 import { decodeData, defaultJobSettings, isFinalError, newJob } from "@synod/machines/internal";
 import type { AddedJob, JobOptions, NewJobOptions } from "@synod/machines/internal";
 import { outputOf, requireJobSettings, requireText, requireWhole } from "@synod/machines/internal";
-import type { JobPage, ListedJob, PageRequest } from "@synod/machines/internal";
+import type { JobPage, ListedJob, JobPageRequest } from "@synod/machines/internal";
 import type { JobSettings, queues, StandardSchema, TakenJob } from "@synod/machines/internal";
 import { randomUUID } from "node:crypto";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
@@ -89,7 +89,7 @@ const jobOptions: Known<JobOptions> = { delayMs: true, attempts: true, backoffMs
 const queueOptions: Known<QueueOptions> = { schema: true, ...jobOptions, maxJobs: true, maxBytes: true };
 const addOptions: Known<AddOptions> = { id: true, key: true, ...jobOptions, deadlineMs: true, signal: true };
 const listOptions: Known<JobListOptions> = { state: true, ...queryOptions };
-const stagesOf: Readonly<Record<JobState, readonly PageRequest["stage"][]>> = {
+const stagesOf: Readonly<Record<JobState, readonly JobPageRequest["stage"][]>> = {
   waiting: ["waiting", "blocked"],
   delayed: ["delayed"],
   active: ["active"],
@@ -132,7 +132,13 @@ export class Queue<Data, Input = Data> {
   async add(data: Input, options: AddOptions = {}): Promise<AddedJob> {
     requireKnown("add", options, addOptions);
     const { id, key, delayMs, attempts, backoffMs, keepIdMs, ...call } = options;
-    const job = newJob(this.name, data, { id, key, delayMs, attempts, backoffMs, keepIdMs }, randomUUID, this.#defaults);
+    const job = newJob(
+      this.name,
+      data,
+      { id, key, delayMs, attempts, backoffMs, keepIdMs },
+      randomUUID,
+      this.#defaults,
+    );
     const result = this.#schema?.["~standard"].validate(data);
     // Only an asynchronous schema is awaited, so that jobs are stored in the order of the calls.
     if (result !== undefined) outputOf("then" in result ? await result : result, `the queue ${this.name}`);

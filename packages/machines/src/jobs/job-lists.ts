@@ -7,7 +7,7 @@ export interface ListedJob extends Readonly<Pick<StoredJob, "id" | "data" | "sta
   readonly key: string | undefined;
 }
 
-export interface PageRequest {
+export interface JobPageRequest {
   readonly queue: string;
   readonly stage: Exclude<Stage, "completed">;
   /** The `next` of the page before; undefined for the first one. */
@@ -28,7 +28,7 @@ export function listed({ id, data, stage, attempt, error, turn }: StoredJob): Li
   return { id, data, stage, attempt, error, key: turn?.key };
 }
 
-export function page(state: Queues, { queue: name, stage, from = Number.MIN_SAFE_INTEGER }: PageRequest): JobPage {
+export function page(state: Queues, { queue: name, stage, from = Number.MIN_SAFE_INTEGER }: JobPageRequest): JobPage {
   requireWhole("from", from, Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
   const queue = state.byName.get(name) ?? newQueue(name);
   const total = queue.counts[stage];

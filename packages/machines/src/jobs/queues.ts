@@ -184,7 +184,7 @@ function take(steps: Steps, lease: Lease, wanted: number, nowMs: number): Pick<A
   const { ids } = lease;
   const jobs: TakenJob[] = [];
   let maxJobs = limitOf(lease.isolations?.values() ?? [], nowMs);
-  for (let sizeBytes = 0; jobs.length < wanted && sizeBytes < jobLimits.pageBytes; ) {
+  for (let sizeBytes = 0; jobs.length < wanted && sizeBytes < jobLimits.pageBytes;) {
     const job = firstOf(steps.queue, steps.queue.waiting);
     if (job === undefined) break;
     const { id, data, suspicion } = job;

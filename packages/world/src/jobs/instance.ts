@@ -110,7 +110,11 @@ export class Instance extends JobPerson {
         for (const each of unreported.splice(0, reported)) each.isReported = true;
       };
     });
-    const start = (job: TakenJob, { signal }: AbortController, ended: (error?: string, isFinal?: boolean) => void): void => {
+    const start = (
+      job: TakenJob,
+      { signal }: AbortController,
+      ended: (error?: string, isFinal?: boolean) => void,
+    ): void => {
       const isAwake = (): boolean => !process.isOver && now() > this.#awakeAt;
       const handling: Handling = { ...job, startedAt: now(), signal, isAwake, wasAwake: isAwake() };
       queue.starts(handling);
@@ -126,7 +130,13 @@ export class Instance extends JobPerson {
         ended(hasFailed ? "it has failed" : undefined, isFinal);
       });
     };
-    return new WorkerLoop(link, { queue: queueName, concurrency, visibilityTimeoutMs, start, onError: () => queue.mayLose() });
+    return new WorkerLoop(link, {
+      queue: queueName,
+      concurrency,
+      visibilityTimeoutMs,
+      start,
+      onError: () => queue.mayLose(),
+    });
   }
 
   #joinSchedule(): void {

@@ -107,10 +107,15 @@ export class QueueChecker {
     const ranAgain = last !== undefined && handlings.some((each) => each.wasAwake && each.startedAt > last.startedAt);
     if (ranAgain || (completed !== undefined && deadAfter !== undefined)) {
       const then = ranAgain ? "ran again" : "is a dead letter";
-      this.#report(`${data} ${then}, although attempt ${last?.attempt} was its last and its worker was told of no loss`);
+      this.#report(
+        `${data} ${then}, although attempt ${last?.attempt} was its last and its worker was told of no loss`,
+      );
     }
     const latest = Math.max(0, ...handlings.map(({ attempt }) => attempt));
-    if (deadAfter === undefined && !handlings.some(({ ended, attempt }) => ended?.hasFailed === false && attempt === latest))
+    if (
+      deadAfter === undefined &&
+      !handlings.some(({ ended, attempt }) => ended?.hasFailed === false && attempt === latest)
+    )
       this.#report(`${data} is lost: it has left the queue, but its last attempt did not succeed`);
     const isFinal = handlings.some(({ ended, attempt }) => ended?.isFinal && attempt === deadAfter);
     if (deadAfter !== undefined && deadAfter !== attempts && !isFinal)
@@ -122,7 +127,8 @@ export class QueueChecker {
     const charged = deadAfter ?? Math.max(0, ...handlings.map(({ attempt }) => attempt - 1));
     for (let attempt = 1; attempt <= charged; attempt++) {
       if (handlings.some((each) => each.attempt === attempt && each.ended?.hasFailed)) continue;
-      if (this.#losses < lossesUntilCharge) this.#report(`${data} is charged for attempt ${attempt}, which has not failed`);
+      if (this.#losses < lossesUntilCharge)
+        this.#report(`${data} is charged for attempt ${attempt}, which has not failed`);
     }
   }
 
