@@ -29,7 +29,8 @@ test("a command that eats all memory fails alone, and one that only leaves garba
   vi.stubEnv("NODE_OPTIONS", "--max-old-space-size=128");
   onTestFinished(() => void vi.unstubAllEnvs());
   const { code, stdout, stderr } = await new Script(join(folder, "main.mjs")).ended;
-  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  const aborted = linesOf(stderr).map((line) => /(\w+) of the machine eater was aborted/.exec(line)?.[1] ?? line);
+  expect({ code, aborted }).toEqual({ code: 0, aborted: ["array", "objects", "strings", "buffers"] });
   expect(linesOf(stdout)).toEqual([
     ...["array", "objects", "strings", "buffers"].map((name, index) => `${name} CallAborted memory ${index + 1}`),
     "garbage done 5",

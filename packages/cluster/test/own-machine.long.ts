@@ -64,29 +64,15 @@ test("when every replica has run out of stack, calls, the status and the next st
   expect(failure).toHaveProperty("message", expect.stringContaining(`machine: no replica can run: ${why}`));
 });
 
-test("a state that cannot be saved is reported at once, and the log restores it after a restart", async () => {
-  const printed = vi.spyOn(console, "error").mockImplementation(() => undefined);
+test("a command is refused if a snapshot could not contain what it stores", async () => {
   const options: ClusterOptions = { nodes: 1, machine, data: newFolder(), snapshotBytes: 200 };
-  const why = "state.total is an object of its own kind (Total); the node continues without snapshots";
   {
     await using cluster = await Cluster.start(options);
     const client = clientOf(cluster);
     await client.command(2, patient);
-    expect(await client.command("keep an instance", patient)).toBe(2);
-    await client.command(3, patient);
+    await expect(client.command("keep an instance", patient)).rejects.toThrow("an object of its own kind (Total)");
     for (let added = 0; added < 20; added++) await client.command(1, patient);
-    await vi.waitFor(() => expect(printed).toHaveBeenCalled(), soon);
-    expect(printed.mock.calls).toEqual([
-      [expect.stringMatching(/^synod: node 1 learner: snapshot of the state machine/)],
-    ]);
-    expect(printed.mock.calls[0]?.[0]).toContain(why);
-    const { roles } = await cluster.status();
-    expect(roles.find(({ role }) => role === "learner")).toMatchObject({
-      running: true,
-      failure: expect.stringContaining(why),
-    });
   }
   await using cluster = await Cluster.start(options);
-  expect(await clientOf(cluster).query(null, patient)).toBe(25);
-  printed.mockRestore();
+  expect(await clientOf(cluster).query(null, patient)).toBe(22);
 });
