@@ -15,7 +15,7 @@ export interface Suspicion extends Isolation {
 }
 
 /** The jobs of a lost lease are split into this many groups. */
-const groups = 4;
+const groups = 8;
 const firstIsolationMs = 5000;
 
 /** It doubles, so that it outlasts the other jobs of a worker in the end, and the time that a suspect needs to kill it. */
@@ -43,7 +43,15 @@ export function limitOf(isolations: Iterable<Isolation>, nowMs: number): number 
   return limit;
 }
 
-/** The isolation of a suspect that a worker with this many jobs takes. It has none if it has waited in vain. */
-export function isolationOf({ losses, maxJobs }: Suspicion, jobs: number, nowMs: number): Isolation | undefined {
-  return jobs < maxJobs && maxJobs < Infinity ? { maxJobs, untilMs: nowMs + isolationMs(losses) } : undefined;
+/**
+ * The isolation of a suspect that a worker with this many jobs takes. Groups that have waited for their whole time get none, so that
+ * they do not run one after the other for long. A job that must run alone gets it whenever the worker is idle.
+ */
+export function isolationOf(
+  { losses, maxJobs, untilMs }: Suspicion,
+  jobs: number,
+  nowMs: number,
+): Isolation | undefined {
+  const isIsolated = nowMs < untilMs || (maxJobs === 1 && jobs === 0);
+  return isIsolated ? { maxJobs, untilMs: nowMs + isolationMs(losses) } : undefined;
 }
