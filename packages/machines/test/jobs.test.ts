@@ -1,9 +1,10 @@
 /** The rules of docs/jobs.md, for the commands that workers and instances send. */
 import { describe, expect, test } from "vitest";
-import type { NewJob } from "../src/jobs/new-job.ts";
+import { defaultJobSettings, type NewJob } from "../src/jobs/new-job.ts";
 import { queues, type Assignment, type WorkerReport } from "../src/jobs/queues.ts";
 import type { JobPage } from "../src/jobs/job-lists.ts";
 import { schedules } from "../src/jobs/schedules.ts";
+import { queues as version1 } from "../src/migrations/jobs/queues.ts";
 import { oneExecutor } from "./one-executor.ts";
 
 const hourMs = 3_600_000;
@@ -122,6 +123,17 @@ describe("a job", () => {
     setTime(1000);
     expect(idsOf(work({ wanted: 9 }))).toEqual(["d"]);
   });
+});
+
+test("a delayed job of version 1 is listed, and its timer is cancelled when it is removed", () => {
+  const cancelled: number[] = [];
+  const context = { after: () => ({ wake: () => 42 }), cancel: (timer: number) => cancelled.push(timer) } as never;
+  const old = version1.initial();
+  version1.commands.add(old, { ...defaultJobSettings, queue, id: "a", data: "x", delayMs: 5 }, context);
+  const state = queues.migrate?.(old as never, 1) ?? queues.initial();
+  expect(idsOf(queues.queries.page(state, { queue, stage: "delayed" }))).toEqual(["a"]);
+  queues.commands.remove(state, { queue, id: "a" }, context);
+  expect([cancelled, state]).toEqual([[42], queues.initial()]);
 });
 
 describe("lost jobs", () => {

@@ -26,6 +26,8 @@ export class Instance extends JobPerson {
   #schedule: ScheduleLoop | undefined;
   #awakeAt = 0;
   #isClosing = false;
+  /** Multiplies the timeouts of workers. */
+  #patience = 1;
   /** The number of runs when the faults had ended. */
   #runsBefore = Infinity;
 
@@ -73,19 +75,31 @@ export class Instance extends JobPerson {
     const { randomness } = this.surroundings;
     this.after(randomness.integer(100, 2500), () => {
       if (this.isFinishing) return;
-      const restart = (): void => {
-        this.startAnew();
-        this.#startProcess();
-      };
       const way = randomness.pick(["ends", "closes", "pauses"]);
       this.#options.queue.mayLose();
-      if (way === "ends") return restart();
-      if (way === "closes") return run(this.#close(randomness.pick([0, 2000])), () => this.after(0, restart), ignore);
+      if (way === "ends") return this.#restart();
+      if (way === "closes") return this.#deploy(randomness.pick([0, 2000]));
       const pauseMs = randomness.integer(0, 2 * timeoutMs.most);
       this.process.pause(pauseMs);
       this.#awakeAt = this.#options.now() + 1.1 * pauseMs + wakingMs;
       this.after(pauseMs, () => this.#misbehave());
     });
+  }
+
+  #restart(): void {
+    this.startAnew();
+    this.#startProcess();
+  }
+
+  #deploy(deadlineMs: number): void {
+    run(this.#close(deadlineMs), () => this.after(0, () => this.#restart()), ignore);
+  }
+
+  /** Some simulated clusters are too slow for the timeout even without faults. No job could end, so an operator would raise it. */
+  #raiseTimeout(): void {
+    if (this.#isClosing) return;
+    this.#patience *= 4;
+    this.#deploy(0);
   }
 
   *#close(deadlineMs: number): Routine<void> {
@@ -102,11 +116,13 @@ export class Instance extends JobPerson {
     const concurrency = randomness.pick([1, 3, 8]);
     const unreported: Handling[] = [];
     let running = 0;
-    const visibilityTimeoutMs = randomness.integer(timeoutMs.least, timeoutMs.most);
+    const visibilityTimeoutMs = this.#patience * randomness.integer(timeoutMs.least, timeoutMs.most);
     const link = this.link(() => {
-      const [reported, sentAt] = [unreported.length, now()];
+      const [reported, sentAt, wasCalm] = [unreported.length, now(), this.isFinishing];
       return () => {
-        if (now() - sentAt >= visibilityTimeoutMs / 3) queue.mayLose();
+        const isLate = now() - sentAt >= visibilityTimeoutMs / 3;
+        if (isLate) queue.mayLose();
+        if (isLate && wasCalm) this.after(0, () => this.#raiseTimeout());
         for (const each of unreported.splice(0, reported)) each.isReported = true;
       };
     });
