@@ -28,6 +28,11 @@ export const sections: readonly Section[] = [
     "synod",
     "Queue QueueOptions AddOptions Job JobInfo WorkOptions QueueWorker Schedule ScheduledRun",
   ),
+  section(
+    "Workflows",
+    "synod",
+    "WorkflowOptions Workflow Run StepOptions StepAttempt StartOptions StartedRun RunStatus RunSummary StepStatus",
+  ),
   section("Unit tests", "synod/client/testing", "testCluster TestCluster TestClusterOptions"),
   section("Testing a machine", "synod/simulator", "testMachine MachineTest"),
   section("Effect", "synod", "ClusterService KeyValue keyValueLayer"),
@@ -36,7 +41,7 @@ export const sections: readonly Section[] = [
     "Errors",
     "synod",
     `NoQuorum Timeout Overloaded Cancelled SessionExpired CommandRefused MachineHalted NotPermitted Closed InvalidInput
-    CallAborted QuotaExceeded InvalidValue QueueFull FinalError JobLost LimitError StoreError ChangesMissed LockLost ChangeRefused Unreachable ConfigurationError`,
+    CallAborted QuotaExceeded InvalidValue QueueFull FinalError JobLost RunNotFound RunCancelled StepTimeout LimitError StoreError ChangesMissed LockLost ChangeRefused Unreachable ConfigurationError`,
   ),
 ];
 

@@ -27,6 +27,12 @@ export type { Queue, QueueOptions, QueueWorker, AddOptions, AddedJob, WorkOption
 export type { CompletedJob, JobInfo, JobListOptions, JobState } from "@synod/client";
 export type { Job, JobCounts, JobOptions, DeadLetter, Schedule, ScheduledRun, ScheduleOptions } from "@synod/client";
 
+// Workflows
+export type { Run, RunState, RunStatus, RunSummary, SignalSchemas, StartedRun, StartOptions } from "@synod/client";
+export type { ScheduleHandler, StepAttempt, StepKind, StepOptions, StepStatus } from "@synod/client";
+export type { Workflow, WorkflowOf, WorkflowOptions } from "@synod/client";
+export { RunCancelled, RunNotFound, StepTimeout } from "@synod/client";
+
 // Machines
 export { defineMachine, type CommandContext, type MachineDefinition, type MachineOptions } from "@synod/machines";
 export type { QueryContext } from "@synod/machines";

@@ -31,7 +31,15 @@ import type {
   ClusterStatus,
   MachineCodec,
 } from "@synod/client/internal";
-import type { ClientOf, Queue, QueueOptions, Schedule, ScheduledRun, ScheduleOptions } from "@synod/client";
+import type {
+  ClientOf,
+  Queue,
+  QueueOptions,
+  Schedule,
+  ScheduleHandler,
+  ScheduleOptions,
+  WorkflowOf,
+} from "@synod/client";
 import { JobClients, MachineClients } from "@synod/client/internal";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
@@ -158,6 +166,10 @@ export class Cluster implements AsyncDisposable {
     );
     if (checked.machine !== undefined || machines.length > 0) yield* Effect.addFinalizer(stopsAtSnapshot);
     yield* Effect.addFinalizer(() => Effect.sync(() => cluster.#beginClosing()));
+    yield* Effect.addFinalizer(() => {
+      const handedOver = cluster.#jobs.handOver();
+      return handedOver === undefined ? Effect.void : Effect.promise(() => handedOver);
+    });
     const isOld = service === "store" && supervisor.recoveries.some(({ recovery }) => recovery.records > 0);
     const isRepair = isOld && trustsOneNode();
     if (isOld) yield* requireReplica(cluster.machineClient(emptyCodec), isRepair);
@@ -229,14 +241,29 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Runs a handler at the times of a cron expression or an interval. Each run starts on one of the instances that have
+   * Runs a handler, or starts a workflow, at the times of a cron expression or an interval. Each run starts on one of the instances that have
    * called this with the same name. Runs that were missed become one run.
    *
    * @example
    * await using report = await cluster.schedule("report", { cron: "0 3 * * *" }, () => sendReport());
    */
-  schedule(name: string, options: ScheduleOptions, handler: (run: ScheduledRun) => unknown): Promise<Schedule> {
+  schedule(name: string, options: ScheduleOptions, handler: ScheduleHandler): Promise<Schedule> {
     return this.#jobs.schedule(name, options, handler);
+  }
+
+  /**
+   * Defines a durable workflow: a function whose steps are stored, so that any instance can continue it. Without a function, it only
+   * starts, signals and awaits runs.
+   *
+   * @example
+   * const greet = cluster.workflow("greet", async (run, to: string) => {
+   *   await run.sleep(60_000);
+   *   return run.step("mail", () => send(to));
+   * });
+   * await greet.start("ada@example.com", { id: "ada" });
+   */
+  get workflow(): WorkflowOf {
+    return this.#jobs.workflow;
   }
 
   /**

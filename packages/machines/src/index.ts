@@ -16,3 +16,4 @@ export type { CommandContext, MachineDefinition, MachineOptions, QueryContext } 
 export { InvalidInput, type StandardSchema } from "./standard-schema.ts";
 export { CallAborted, QuotaExceeded } from "./defined/errors.ts";
 export { FinalError } from "./jobs/final-error.ts";
+export { RunCancelled, RunNotFound, StepTimeout } from "./workflows/errors.ts";

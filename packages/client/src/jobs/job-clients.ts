@@ -1,35 +1,74 @@
-/** The queues and schedules of one cluster object. */
-import { queues, schedules } from "@synod/machines/internal";
+/** The queues, schedules and workflows of one cluster object. */
+import { queues, requireText, schedules, workflowLimits, workflows } from "@synod/machines/internal";
 import { setImmediate } from "node:timers";
+import { passed } from "../base/pause.ts";
+import { promiseOf } from "../base/routine.ts";
 import type { MachineClients } from "../machines/machine-clients.ts";
 import type { Connection } from "../session/connection.ts";
+import { WorkflowRunner } from "../workflows/runner.ts";
+import type { Definition, WorkflowOf, WorkflowOptions } from "../workflows/types.ts";
+import { definitionOf, Workflow } from "../workflows/workflow.ts";
 import type { Link } from "./link.ts";
 import { Queue, type QueueOptions } from "./queue.ts";
-import { startSchedule, type Schedule, type ScheduledRun, type ScheduleOptions } from "./schedule.ts";
+import { startSchedule, type Schedule, type ScheduleHandler, type ScheduleOptions } from "./schedule.ts";
 
 /** The members of a connection that these clients use. */
 export interface JobConnection extends Pick<Connection, "time" | "generation" | "isClosed"> {
   readonly session: { stayAtLeader(): Link["session"] };
 }
 
+/** A cluster that closes waits this long for its runs to be handed over. Otherwise their leases expire. */
+const handOverMs = 1000;
+
 export class JobClients {
   readonly #machines: MachineClients;
   readonly #connect: () => JobConnection;
-  readonly #leaseMs: number | undefined;
+  readonly #overrides: Partial<Pick<Link, "leaseMs" | "soon">>;
+  readonly #runners = new Set<WorkflowRunner>();
   #link: Link | undefined;
 
-  constructor(machines: MachineClients, connect: () => JobConnection, leaseMs?: number) {
+  constructor(
+    machines: MachineClients,
+    connect: () => JobConnection,
+    overrides: Partial<Pick<Link, "leaseMs" | "soon">> = {},
+  ) {
     this.#machines = machines;
     this.#connect = connect;
-    this.#leaseMs = leaseMs;
+    this.#overrides = overrides;
   }
 
   queue<Data, Input>(name: string, options?: QueueOptions<Data, Input>): Queue<Data, Input> {
     return new Queue(this.#machines.of(queues), () => this.#linked(), name, options);
   }
 
-  async schedule(name: string, options: ScheduleOptions, handler: (run: ScheduledRun) => unknown): Promise<Schedule> {
+  async schedule(name: string, options: ScheduleOptions, handler: ScheduleHandler): Promise<Schedule> {
     return startSchedule(this.#machines.of(schedules), this.#linked(), name, options, handler);
+  }
+
+  // The types of a workflow follow from its function and schemas.
+  readonly workflow = this.#workflow.bind(this) as WorkflowOf;
+
+  /** Gives the runs of this instance to the others, before the cluster is closed. Undefined if it defines no workflow. */
+  handOver(): Promise<void> | undefined {
+    if (this.#runners.size === 0) return undefined;
+    const over = new AbortController();
+    const closed = Promise.all([...this.#runners].map((runner) => this.#close(runner)));
+    return Promise.race([closed, passed(handOverMs, this.#linked().time, over.signal)]).then(() => over.abort());
+  }
+
+  #workflow(name: string, ...rest: [] | [perform: Definition["perform"], options?: WorkflowOptions]): Workflow {
+    requireText("workflow", name, workflowLimits.nameLength);
+    const client = this.#machines.of(workflows);
+    if (rest.length === 0) return new Workflow(client, name);
+    const definition = definitionOf(name, ...rest);
+    const runner = new WorkflowRunner(this.#linked(), definition);
+    this.#runners.add(runner);
+    return new Workflow(client, name, definition, () => this.#close(runner));
+  }
+
+  async #close(runner: WorkflowRunner): Promise<void> {
+    await promiseOf(runner.close(0));
+    this.#runners.delete(runner);
   }
 
   /** Workers and schedules share a session of their own, so that their commands do not wait behind many new jobs. */
@@ -42,8 +81,8 @@ export class JobClients {
       time,
       isClosed: () => connection.isClosed,
       generation,
-      leaseMs: this.#leaseMs,
       soon: (run) => void setImmediate(run),
+      ...this.#overrides,
     };
     return this.#link;
   }

@@ -9,8 +9,8 @@ export interface ScheduleSettings {
   readonly name: string;
   /** The first time of a rule after this one, in milliseconds since 1970. The rule may be that of another instance. */
   readonly nextTime: (rule: string, after: number) => number;
-  /** Starts a run, and calls `ended` once. */
-  readonly start: (scheduledAt: number, signal: AbortSignal, ended: () => void) => void;
+  /** Starts a run, and calls `ended` once. Or the name of a workflow, whose runs the machine starts. */
+  readonly start: ((scheduledAt: number, signal: AbortSignal, ended: () => void) => void) | string;
   /** Receives failed calls. The instance continues. */
   readonly onError: (error: unknown) => void;
 }
@@ -67,6 +67,9 @@ export class ScheduleLoop {
 
   *#compete({ at }: ScheduleStatus): Routine<void> {
     const { name, start } = this.#settings;
+    if (typeof start === "string") {
+      return yield* command(this.#link, schedules, "startRun", { name, at, workflow: start }, this.#closing.signal);
+    }
     if (!(yield* command(this.#link, schedules, "start", { name, at }, this.#halted.signal))) return;
     // Each run has a signal of its own, so that listeners of its handler do not pile up.
     const stopped = new AbortController();

@@ -4,6 +4,7 @@ import type { CallOptions } from "../base/admission.ts";
 import { requireKnown, type Known } from "../base/known-options.ts";
 import { promiseOf } from "../base/routine.ts";
 import type { ClientOf } from "../machines/types.ts";
+import { Workflow } from "../workflows/workflow.ts";
 import { closeDeadlineOf, reporterOf, requireDone, requireFunction, type CloseOptions } from "./handlers.ts";
 import type { Link } from "./link.ts";
 import { ScheduleLoop } from "./schedule-loop.ts";
@@ -37,6 +38,11 @@ export interface ScheduledRun {
   readonly signal: AbortSignal;
 }
 
+/** A function, or a workflow whose input is `{ scheduledAt }`. */
+export type ScheduleHandler =
+  | ((run: ScheduledRun) => unknown)
+  | { readonly name: string; readonly start: (input: { readonly scheduledAt: Date }) => unknown };
+
 export interface Schedule extends AsyncDisposable {
   /** This instance starts no more runs, and the others continue. Resolves when its present run has ended. */
   close(options?: CloseOptions): Promise<void>;
@@ -58,19 +64,19 @@ export async function startSchedule(
   link: Link,
   name: string,
   options: ScheduleOptions,
-  handler: (run: ScheduledRun) => unknown,
+  handler: ScheduleHandler,
 ): Promise<Schedule> {
   requireText("schedule", name);
   requireKnown("schedule", options, known);
-  requireFunction("schedule", handler);
+  if (!(handler instanceof Workflow)) requireFunction("schedule", handler);
   const { cron, timeZone, everyMs, onError: given, ...call } = { ...options };
   const onError = reporterOf(`the schedule ${name}`, given);
   // Only programs with a schedule load the cron library.
   const { encodeRule, nextTime } = await import("./rules.ts");
   await client.define({ name, rule: encodeRule({ cron, timeZone, everyMs }) }, call);
-  const perform = async (run: ScheduledRun): Promise<void> => {
+  const perform = async (handle: (run: ScheduledRun) => unknown, run: ScheduledRun): Promise<void> => {
     try {
-      requireDone(await handler(run));
+      requireDone(await handle(run));
     } catch (failure) {
       if (!run.signal.aborted) onError(failure, run);
     }
@@ -78,7 +84,10 @@ export async function startSchedule(
   const loop = new ScheduleLoop(link, {
     name,
     nextTime,
-    start: (at, signal, ended) => void perform({ scheduledAt: new Date(at), signal }).then(ended),
+    start:
+      typeof handler !== "function"
+        ? handler.name
+        : (at, signal, ended) => void perform(handler, { scheduledAt: new Date(at), signal }).then(ended),
     onError,
   });
   const close = async (closing?: CloseOptions): Promise<void> => promiseOf(loop.close(closeDeadlineOf(closing)));

@@ -15,7 +15,8 @@ import { KeyValueClient } from "../key-value/key-value.ts";
 import { leavable } from "../base/leavable.ts";
 import { JobClients } from "../jobs/job-clients.ts";
 import type { Queue, QueueOptions } from "../jobs/queue.ts";
-import type { Schedule, ScheduledRun, ScheduleOptions } from "../jobs/schedule.ts";
+import type { Schedule, ScheduleHandler, ScheduleOptions } from "../jobs/schedule.ts";
+import type { WorkflowOf } from "../workflows/types.ts";
 import { MachineClients } from "../machines/machine-clients.ts";
 import type { ClientOf } from "../machines/types.ts";
 import { MachineClient, type MachineCodec } from "../session/machine-client.ts";
@@ -181,14 +182,29 @@ export class RemoteCluster implements AsyncDisposable {
   }
 
   /**
-   * Runs a handler at the times of a cron expression or an interval. Each run starts on one of the instances that have
+   * Runs a handler, or starts a workflow, at the times of a cron expression or an interval. Each run starts on one of the instances that have
    * called this with the same name. Runs that were missed become one run.
    *
    * @example
    * await using report = await cluster.schedule("report", { cron: "0 3 * * *" }, () => sendReport());
    */
-  schedule(name: string, options: ScheduleOptions, handler: (run: ScheduledRun) => unknown): Promise<Schedule> {
+  schedule(name: string, options: ScheduleOptions, handler: ScheduleHandler): Promise<Schedule> {
     return this.#jobs.schedule(name, options, handler);
+  }
+
+  /**
+   * Defines a durable workflow: a function whose steps are stored, so that any instance can continue it. Without a function, it only
+   * starts, signals and awaits runs.
+   *
+   * @example
+   * const greet = cluster.workflow("greet", async (run, to: string) => {
+   *   await run.sleep(60_000);
+   *   return run.step("mail", () => send(to));
+   * });
+   * await greet.start("ada@example.com", { id: "ada" });
+   */
+  get workflow(): WorkflowOf {
+    return this.#jobs.workflow;
   }
 
   /** A client of the state machine that the cluster runs, with the codec of its commands. */
@@ -278,10 +294,14 @@ export class RemoteCluster implements AsyncDisposable {
   }
 
   /**
-   * Closes all clients. The connections close when the nodes have confirmed this, or after a second. Every call resolves
+   * Hands over the runs of workflows, and closes all clients. The connections close when the nodes have confirmed this, or after a second. Every call resolves
    * then.
    */
   close(): Promise<void> {
+    return this.#jobs.handOver()?.then(() => this.#closeClients()) ?? this.#closeClients();
+  }
+
+  #closeClients(): Promise<void> {
     if (this.#closed === undefined) {
       this.#closed = Promise.withResolvers();
       for (const client of [...this.#clients]) client.close();

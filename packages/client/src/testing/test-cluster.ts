@@ -1,4 +1,4 @@
-/** Machines, queues and schedules for unit tests: the real executor and clients in the test's thread, with a clock that it advances. */
+/** Machines, queues, schedules and workflows for unit tests: the real executor and clients in the test's thread, with a clock that it advances. */
 import {
   faultOfNames,
   isDefinitions,
@@ -13,9 +13,10 @@ import { requireKnown } from "../base/known-options.ts";
 import { Closed } from "../errors.ts";
 import { JobClients } from "../jobs/job-clients.ts";
 import type { Queue, QueueOptions } from "../jobs/queue.ts";
-import type { Schedule, ScheduledRun, ScheduleOptions } from "../jobs/schedule.ts";
+import type { Schedule, ScheduleHandler, ScheduleOptions } from "../jobs/schedule.ts";
 import { MachineClients } from "../machines/machine-clients.ts";
 import type { ClientOf } from "../machines/types.ts";
+import type { WorkflowOf } from "../workflows/types.ts";
 import { TestSession } from "./test-session.ts";
 import { TestTime } from "./test-time.ts";
 
@@ -28,7 +29,7 @@ export interface TestClusterOptions {
 }
 
 /**
- * A stand-in for a cluster that has only machines, queues and schedules. It needs no thread, file or port.
+ * A stand-in for a cluster that has only machines, queues, schedules and workflows. It needs no thread, file or port.
  *
  * @example
  * await using cluster = testCluster({ machines: [seats] });
@@ -54,6 +55,8 @@ export class TestCluster implements AsyncDisposable {
   readonly #jobs: JobClients;
   #code: readonly MachineDefinition[];
   #wantsTurn = false;
+  /** A replay takes a turn of the event loop for each step, without any call. */
+  #hasWork = false;
   #timerAtMs = Infinity;
   /** Failures that no caller has got. */
   readonly #failures: string[] = [];
@@ -81,7 +84,11 @@ export class TestCluster implements AsyncDisposable {
       },
     };
     this.#machines = new MachineClients(() => connection);
-    this.#jobs = new JobClients(this.#machines, () => connection, leaseMs);
+    const soon = (run: () => void): void => {
+      this.#hasWork = true;
+      setImmediate(run);
+    };
+    this.#jobs = new JobClients(this.#machines, () => connection, { leaseMs, soon });
   }
 
   /** The `now` of commands and queries. Only `advance` changes it. */
@@ -97,8 +104,12 @@ export class TestCluster implements AsyncDisposable {
     return this.#jobs.queue(name, options);
   }
 
-  schedule(name: string, options: ScheduleOptions, handler: (run: ScheduledRun) => unknown): Promise<Schedule> {
+  schedule(name: string, options: ScheduleOptions, handler: ScheduleHandler): Promise<Schedule> {
     return this.#jobs.schedule(name, options, handler);
+  }
+
+  get workflow(): WorkflowOf {
+    return this.#jobs.workflow;
   }
 
   removeMachine(name: string, options?: CallOptions): Promise<boolean> {
@@ -106,7 +117,7 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Moves the clock, and runs timers, jobs and schedules in the order of their times. At each of these times, it waits for all
+   * Moves the clock, and runs timers, jobs, schedules and workflows in the order of their times. At each of these times, it waits for all
    * handlers that need no real time or I/O. `advance(0)` does only that.
    *
    * Rejects if a timer has failed; that timer is a dead letter, and the test can go on.
@@ -170,7 +181,8 @@ export class TestCluster implements AsyncDisposable {
   }
 
   async #settled(): Promise<void> {
-    for (let quiet = 0; quiet < quietTurns; quiet = this.#wantsTurn ? 0 : quiet + 1) {
+    for (let quiet = 0; quiet < quietTurns; quiet = this.#wantsTurn || this.#hasWork ? 0 : quiet + 1) {
+      this.#hasWork = false;
       await new Promise((resolve) => setImmediate(resolve));
     }
   }

@@ -28,10 +28,20 @@ export interface CommandContext<Timers extends string | object = string> extends
   readonly queue: <Data>(name: string) => { readonly add: (data: Data, options?: NewJobOptions) => AddedJob };
   /** `machine(seats).hold(input)` runs a command of another machine, and returns its answer. */
   readonly machine: <Other extends MachineDefinition>(other: Other) => CommandsOf<Other>;
+  /** `workflow("checkout").start(input, { id })` starts a run. `signal` returns false if the run has ended. */
+  readonly workflow: <Input>(name: string) => {
+    readonly start: (
+      input: Input,
+      options?: { readonly id?: string | undefined },
+    ) => { readonly id: string; readonly isDuplicate: boolean };
+    readonly signal: (id: string, name: string, value?: unknown) => boolean;
+  };
 }
 
 /** The key of a further function of a context, with which the queues set a failed timer again. */
 export const setTimerOf = Symbol.for("synod.setTimerOf");
+/** The key of another one, with which the workflows run a command whose definition only the executor has. */
+export const callByName = Symbol.for("synod.callByName");
 
 export type CommandsOf<Machine extends MachineDefinition> = {
   readonly [Name in NamesOf<Machine["commands"]>]: (

@@ -1,8 +1,10 @@
 /** Carries an error of a command or query to its caller, with its class, message and fields. */
 import { messageOf } from "@synod/replica/internal";
 import { ByteWriter } from "@synod/wire";
+import { FinalError } from "../jobs/final-error.ts";
 import { QueueFull } from "../jobs/limits.ts";
 import { InvalidInput } from "../standard-schema.ts";
+import { RunCancelled, RunNotFound, StepTimeout } from "../workflows/errors.ts";
 import type { ErrorClasses } from "./definition.ts";
 import { setProperty } from "../data/plain-data.ts";
 import { writeValue } from "../data/value-bytes.ts";
@@ -32,10 +34,11 @@ export class QuotaExceeded extends Error {
 }
 
 /** Their stacks say nothing that their messages do not. */
-const refusals: ErrorClasses = { InvalidInput, QueueFull, QuotaExceeded };
+const refusals: ErrorClasses = { InvalidInput, QueueFull, QuotaExceeded, RunNotFound, RunCancelled, StepTimeout };
 const alwaysKnown: ErrorClasses = {
   ...refusals,
   CallAborted,
+  FinalError,
   RangeError,
   TypeError,
   SyntaxError,

@@ -2,9 +2,13 @@
 import { RefusalError } from "@synod/replica/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { readValue, writeValue } from "../data/value-bytes.ts";
-import { setTimerOf, type CommandContext, type MachineDefinition } from "../defined/definition.ts";
+import { callByName, setTimerOf, type CommandContext, type MachineDefinition } from "../defined/definition.ts";
+import type { ErrorClasses } from "../defined/definition.ts";
 import { newJob } from "../jobs/new-job.ts";
 import { queues } from "../jobs/queues.ts";
+import { encodeSignal, encodeValue } from "../workflows/limits.ts";
+import { workflows } from "../workflows/workflows.ts";
+import type { MachineCall } from "./calls.ts";
 import type { Clock } from "./clock.ts";
 import { callFunction, checkedInput } from "./functions.ts";
 import type { Machines, Running } from "./machines.ts";
@@ -88,6 +92,16 @@ export class Commands {
           return { id: job.id, isDuplicate: !this.#call(queues, "add", job) };
         },
       }),
+      workflow: (workflow: string) => ({
+        start: (value: unknown, { id = this.#newId(), ...unknown }: { readonly id?: string } = {}) => {
+          for (const name in unknown) throw new TypeError(`start: there is no option ${name}; expected id`);
+          const input = encodeValue("the input of a run", value);
+          return { id, isDuplicate: !this.#call(workflows, "startRun", { workflow, id, input }) };
+        },
+        signal: (id: string, name: string, value: unknown) =>
+          this.#call(workflows, "signal", { workflow, id, name, value: encodeSignal(name, value) }),
+      }),
+      [callByName]: this.#callByName.bind(this),
       [setTimerOf]: (machine: string, name: string, input: unknown) =>
         this.#setTimer(this.#require(machine, 0), 0, name, input),
     };
@@ -96,12 +110,26 @@ export class Commands {
   }
 
   /** Machines share no objects, so the input and the answer are copies. */
-  #call({ name: machine, version }: MachineDefinition, name: string, input: unknown): unknown {
+  #call({ name: machine, version }: MachineDefinition, name: string, input: unknown, copy = copyOf): unknown {
     const outer = this.#present;
     const inner = new Transaction(outer);
-    const answer = copyOf(this.#within(inner, this.#require(machine, version), name, copyOf(input)));
+    const answer = copy(this.#within(inner, this.#require(machine, version), name, copyOf(input)));
     inner.commitTo(outer);
     return answer;
+  }
+
+  /** Returns what one of the two functions makes of the outcome. If `answered` throws, the command is undone. */
+  #callByName(
+    { machine, version, name, input }: MachineCall,
+    answered: (answer: unknown) => unknown,
+    failed: (thrown: unknown, errors: ErrorClasses) => unknown,
+  ): unknown {
+    const { code } = this.#require(machine, version);
+    try {
+      return this.#call(code, name, input, answered);
+    } catch (thrown) {
+      return failed(thrown, code.errors);
+    }
   }
 
   #require(machine: string, version: number): Running {

@@ -56,6 +56,18 @@ function readCall(call: ByteReader): Call {
 
 const maxOverdue = 2;
 
+/**
+ * The share of the quota up to which built-in commands may add data. The others must go on, because they make room. Runs under way
+ * get more than new ones, so that they can still reach their ends.
+ */
+const builtInShares: ReadonlyMap<string, number> = new Map([
+  ["add", 1],
+  ["define", 1],
+  ["startRun", 1],
+  ["signal", 1],
+  ["advance", timerShare],
+]);
+
 export interface RequestParts {
   readonly machines: Machines;
   readonly commands: Commands;
@@ -145,10 +157,7 @@ export class Requests {
   }
 
   #prepare(transaction: Transaction, machine: string, command: string, share: number): () => void {
-    return transaction.prepare((growthBytes) => {
-      // Workers and schedules must go on, because they make room.
-      const makesRoom = machine.startsWith("synod/") && command !== "add" && command !== "define";
-      this.#parts.quota.admit(machine, growthBytes, makesRoom ? Infinity : share);
-    });
+    const allowed = machine.startsWith("synod/") ? (builtInShares.get(command) ?? Infinity) : share;
+    return transaction.prepare((growthBytes) => this.#parts.quota.admit(machine, growthBytes, allowed));
   }
 }

@@ -6,7 +6,7 @@
  * It never reads a rule, because the time zone data of the replicas may differ. Clients compute the next time from the rule and
  * the cluster's clock, and the first `plan` counts.
  */
-import { defineMachine } from "../defined/definition.ts";
+import { defineMachine, type CommandContext } from "../defined/definition.ts";
 import { jobLimits, requireText, requireWhole } from "./limits.ts";
 
 /** Times are in milliseconds since 1970. */
@@ -21,6 +21,10 @@ type Schedules = Map<string, ScheduleStatus & { timer: number }>;
 
 interface Named {
   readonly name: string;
+}
+
+interface Due extends Named {
+  readonly at: number;
 }
 
 export const schedules = defineMachine(import.meta, {
@@ -47,12 +51,12 @@ export const schedules = defineMachine(import.meta, {
       const timer = context.after(nextAt - context.now).wake({ name });
       state.set(name, { rule, stage: "planned", at: nextAt, timer });
     },
-    /** Returns true to one caller for each run. The next run follows the present time, so missed ones are left out. */
-    start(state, { name, at }: Named & { readonly at: number }, { now }): boolean {
-      const schedule = state.get(name);
-      if (schedule?.stage !== "due" || schedule.at !== at) return false;
-      Object.assign(schedule, { stage: "unplanned", at: now });
-      return true;
+    start,
+    /** Starts a run of a workflow in the same step, so that it does not depend on the caller. */
+    startRun(state, due: Due & { readonly workflow: string }, context): void {
+      const scheduledAt = new Date(due.at);
+      if (!start(state, due, context)) return;
+      context.workflow(due.workflow).start({ scheduledAt }, { id: `${due.name}/${scheduledAt.toISOString()}` });
     },
     remove(state, { name }: Named, { cancel }): boolean {
       cancel(state.get(name)?.timer ?? 0);
@@ -71,3 +75,11 @@ export const schedules = defineMachine(import.meta, {
     },
   },
 });
+
+/** Returns true to one caller for each run. The next run follows the present time, so missed ones are left out. */
+function start(state: Schedules, { name, at }: Due, { now }: Pick<CommandContext, "now">): boolean {
+  const schedule = state.get(name);
+  if (schedule?.stage !== "due" || schedule.at !== at) return false;
+  Object.assign(schedule, { stage: "unplanned", at: now });
+  return true;
+}

@@ -58,7 +58,7 @@ export function commanded(
     machines = inner.machines;
     return structuredClone(inner.answer);
   };
-  const context: Record<keyof CommandContext, unknown> = {
+  const context: Record<Exclude<keyof CommandContext, "workflow">, unknown> = {
     now,
     random: Math.random,
     after: (delayMs: number) =>

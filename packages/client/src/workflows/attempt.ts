@@ -1,0 +1,73 @@
+/** One attempt of a step. */
+import { encodeValue, failureOf, isFinalError, partsOfKey, StepTimeout } from "@synod/machines/internal";
+import type { ErrorClasses, StepEvent, StepOutcome } from "@synod/machines/internal";
+import type { Time } from "../base/time.ts";
+import type { StepAttempt } from "./types.ts";
+
+export interface StepCode {
+  readonly perform: (attempt: StepAttempt) => unknown;
+  readonly attempts: number;
+  readonly backoffMs: number;
+  readonly timeoutMs: number | undefined;
+}
+
+export interface AttemptPlace {
+  readonly workflow: string;
+  readonly id: string;
+  readonly key: string;
+  readonly attempt: number;
+  readonly errors: ErrorClasses | undefined;
+  readonly time: Time;
+}
+
+export type AttemptEnd =
+  | Extract<StepEvent, { readonly type: "backoff" }>
+  | { readonly type: "settle"; readonly key: string; readonly outcome: StepOutcome };
+
+/** Calls `ended` once, unless the returned function has aborted the attempt before. */
+export function beginAttempt(
+  { perform, attempts, backoffMs, timeoutMs }: StepCode,
+  { workflow, id, key, attempt, errors, time }: AttemptPlace,
+  ended: (event: AttemptEnd) => void,
+): (reason: unknown) => void {
+  const [{ name, count }, aborted] = [partsOfKey(key), new AbortController()];
+  let isOver = false;
+  const end = (event?: AttemptEnd): void => {
+    if (isOver) return;
+    isOver = true;
+    stopTimer?.();
+    if (event !== undefined) ended(event);
+  };
+  const fail = (thrown: unknown, isFinal = isFinalError(thrown)): void => {
+    const outcome = failureOf(thrown, errors);
+    if (isFinal || attempt >= attempts) end({ type: "settle", key, outcome });
+    else end({ type: "backoff", key, error: outcome.error, backoffMs });
+  };
+  const succeed = (result: unknown): void => {
+    try {
+      end({ type: "settle", key, outcome: { value: encodeValue(`the result of the step ${name}`, result) } });
+    } catch (failure) {
+      // The step has had its effect, and another attempt would return the same.
+      fail(failure, true);
+    }
+  };
+  const timeOut = (): void => {
+    const error = new StepTimeout(`the step ${name} has not ended within ${timeoutMs} ms (timeoutMs)`);
+    fail(error);
+    aborted.abort(error);
+  };
+  const stopTimer = timeoutMs === undefined ? undefined : time.every(timeoutMs, timeOut);
+  const given: StepAttempt = {
+    key: [workflow, id, name, String(count)].map((part) => encodeURIComponent(part.toWellFormed())).join("/"),
+    attempt,
+    // Node creates a signal when it is first used, which takes longer than a short step.
+    get signal() {
+      return aborted.signal;
+    },
+  };
+  new Promise((resolve) => resolve(perform(given))).then(succeed, fail);
+  return (reason) => {
+    end();
+    aborted.abort(reason);
+  };
+}

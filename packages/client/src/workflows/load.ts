@@ -1,0 +1,18 @@
+/** Reads a whole run, page by page. */
+import type { RunPage } from "@synod/machines/internal";
+import type { Routine } from "../base/routine.ts";
+
+/** Undefined if there is no such run. Of a run that goes on meanwhile, the later pages continue the journal of the earlier ones. */
+export function* loadRun(read: (from: number) => Routine<RunPage | undefined>): Routine<RunPage | undefined> {
+  let run = yield* read(0);
+  while (run?.next !== undefined) {
+    const page = yield* read(run.next);
+    if (page === undefined) return undefined;
+    // After a change, the positions of open steps have moved.
+    const hasMoved = page.revision !== run.revision && run.open.length > 0;
+    if (page.token !== run.token) run = yield* read(0);
+    else if (hasMoved) run = { ...page, journal: run.journal, open: [], next: run.journal.length };
+    else run = { ...page, journal: [...run.journal, ...page.journal], open: [...run.open, ...page.open] };
+  }
+  return run;
+}

@@ -1,0 +1,124 @@
+/** What the function of a workflow sees, and the options of a workflow. */
+import type { AnswerOf, ErrorClasses, InputOf, MachineDefinition, NamesOf } from "@synod/machines/internal";
+import type { SchemaOf, StandardSchema } from "@synod/machines/internal";
+import type { Workflow } from "./workflow.ts";
+
+/** A Standard Schema for each signal. */
+export type SignalSchemas = Readonly<Record<string, StandardSchema>>;
+
+type OutputOf<Schema> = Schema extends StandardSchema<unknown, infer Output> ? Output : never;
+
+export interface WorkflowOptions<Data = unknown, Input = Data, Signals extends SignalSchemas = SignalSchemas> {
+  /** The number of runs that this instance works on at the same time; 100 by default. Runs that wait do not count. */
+  readonly concurrency?: number | undefined;
+  /** A Standard Schema. `start` checks the input with it, and the function gets its output. */
+  readonly input?: StandardSchema<Input, Data> | undefined;
+  /** The same for each signal. With this option, other signals are refused. */
+  readonly signals?: Signals | undefined;
+  /** The classes of errors that `instanceof` recognises after a step or `result`. Others keep their name, message and fields. */
+  readonly errors?: ErrorClasses | undefined;
+  /** How long an ended run is kept, and its id counts as a duplicate; a day by default, and at least a second. */
+  readonly keepMs?: number | undefined;
+  /** Receives why a run has failed or paused, and failed calls. By default they are warnings of the process. */
+  readonly onError?: ((error: unknown, run?: { readonly id: string }) => unknown) | undefined;
+}
+
+export interface StepOptions {
+  /** After this many failed attempts, the step throws the last error; 5 by default. A FinalError ends them at once. */
+  readonly attempts?: number | undefined;
+  /** The shortest pause after the first failed attempt; 1000 by default. It doubles with each attempt, up to an hour. */
+  readonly backoffMs?: number | undefined;
+  /** An attempt that takes longer fails with StepTimeout; no limit by default. */
+  readonly timeoutMs?: number | undefined;
+}
+
+export interface StepAttempt {
+  /** The same for all attempts of this step of this run, so that other systems can detect a repetition. */
+  readonly key: string;
+  /** 1 for the first attempt. One that its instance did not survive is repeated with the same number. */
+  readonly attempt: number;
+  /** Fires at the timeout, when the run has ended, and when this instance has lost it. The outcome then does not count. */
+  readonly signal: AbortSignal;
+}
+
+export interface StartedRun<Result> {
+  readonly id: string;
+  /** Waits for the end of the run. Rejects with its error, or with RunCancelled. */
+  result(): Promise<Result>;
+}
+
+interface WaitForAny {
+  <Value = unknown>(name: string, options?: { readonly timeoutMs?: undefined }): Promise<Value>;
+  <Value = unknown>(name: string, options: { readonly timeoutMs?: number | undefined }): Promise<Value | undefined>;
+}
+
+interface WaitForKnown<Signals> {
+  <Name extends keyof Signals>(
+    name: Name,
+    options?: { readonly timeoutMs?: undefined },
+  ): Promise<OutputOf<Signals[Name]>>;
+  <Name extends keyof Signals>(
+    name: Name,
+    options: { readonly timeoutMs?: number | undefined },
+  ): Promise<OutputOf<Signals[Name]> | undefined>;
+}
+
+/** The input may be left out if the function takes none. */
+export type InputAnd<Input, Options> = undefined extends Input
+  ? [input?: Input, options?: Options]
+  : [input: Input, options?: Options];
+
+/**
+ * The first argument of a workflow's function. The function is replayed after each wait and takeover. So it may await only what
+ * `run` returns, and all I/O, clocks and random numbers belong in steps.
+ */
+export interface Run<Signals extends SignalSchemas = SignalSchemas> {
+  readonly id: string;
+  /** Runs a function until it succeeds, and stores its result, which must be plain data. The function must not use `run`. */
+  readonly step: <Result>(
+    name: string,
+    perform: (attempt: StepAttempt) => Result,
+    options?: StepOptions,
+  ) => Promise<Awaited<Result>>;
+  readonly sleep: (durationMs: number) => Promise<void>;
+  /** Takes the next signal with this name, which may have come before. Resolves with undefined after the timeout. */
+  readonly waitFor: string extends keyof Signals ? WaitForAny : WaitForKnown<Signals>;
+  /** `run.call(seats).hold(input)` runs a command of a machine exactly once. */
+  readonly call: <Machine extends MachineDefinition>(
+    machine: Machine,
+  ) => {
+    readonly [Name in NamesOf<Machine["commands"]>]: (
+      ...input: InputOf<Machine["commands"][Name], SchemaOf<Machine, Name>>
+    ) => Promise<AnswerOf<Machine["commands"][Name]>>;
+  };
+  /** Starts another run exactly once. It is cancelled with this run, but outlives its other ends. */
+  readonly start: <Input, Result, Others extends SignalSchemas>(
+    workflow: Workflow<Input, Result, Others>,
+    ...input: InputAnd<NoInfer<Input>, { readonly id?: string | undefined }>
+  ) => Promise<StartedRun<Result>>;
+  /** False in the runs that had passed this place before the call was added, and true in all others. */
+  readonly changed: (name: string) => Promise<boolean>;
+}
+
+export interface WorkflowOf {
+  /** Defines a workflow. This instance works on its runs until the workflow or the cluster is closed. */
+  <Data, Result, Input = Data, Signals extends SignalSchemas = SignalSchemas>(
+    name: string,
+    perform: (run: Run<Signals>, input: Data) => Result,
+    options?: WorkflowOptions<Data, Input, Signals>,
+  ): Workflow<Input, Awaited<Result>, Signals>;
+  /** `workflow<typeof checkout>("checkout")` only starts, signals and awaits runs. */
+  <Defined extends { readonly name: string } = Workflow>(name: string): Defined;
+}
+
+/** A workflow as an instance runs it. */
+export interface Definition {
+  readonly name: string;
+  readonly perform: (run: Run, input: unknown) => unknown;
+  readonly input?: StandardSchema | undefined;
+  readonly signals?: SignalSchemas | undefined;
+  readonly errors?: ErrorClasses | undefined;
+  readonly concurrency: number;
+  readonly keepMs: number;
+  readonly onError: (error: unknown, run?: { readonly id: string }) => void;
+}

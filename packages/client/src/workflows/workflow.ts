@@ -1,0 +1,216 @@
+/** A workflow as programs use it. */
+import {
+  decodeData,
+  defaultKeepMs,
+  encodeSignal,
+  encodeValue,
+  partsOfKey,
+  requireText,
+} from "@synod/machines/internal";
+import { requireWhole, workflowLimits, type workflows } from "@synod/machines/internal";
+import type { JournalEntry, OpenStep, RunList, RunName, RunState, RunSummary } from "@synod/machines/internal";
+import type { StandardSchema, StepKind } from "@synod/machines/internal";
+import { randomUUID } from "node:crypto";
+import type { CallOptions, QueryOptions } from "../base/admission.ts";
+import { queryOptions, requireKnown, signalOption, type Known } from "../base/known-options.ts";
+import { leavable } from "../base/leavable.ts";
+import { promiseOf, resultOf } from "../base/routine.ts";
+import { requireWanted } from "../base/shared-call.ts";
+import { Cancelled, Closed } from "../errors.ts";
+import { reporterOf, requireFunction } from "../jobs/handlers.ts";
+import type { ClientOf } from "../machines/types.ts";
+import { loadRun } from "./load.ts";
+import type { Definition, InputAnd, SignalSchemas, StartedRun, WorkflowOptions } from "./types.ts";
+import { schemaOfSignal, validated, valueOf } from "./values.ts";
+
+export interface StartOptions extends CallOptions {
+  /** Nothing is started if the workflow has a run with this id. So a call with an id can be repeated after a timeout. */
+  readonly id?: string | undefined;
+}
+
+/** Times are in milliseconds since 1970. */
+export interface StepStatus {
+  readonly kind: StepKind;
+  /** Empty for a sleep, `machine.command` for a call, and the workflow for a child. */
+  readonly name: string;
+  readonly attempts: number;
+  /** Why its last failed attempt has failed. */
+  readonly error: string | undefined;
+  readonly startedAt: number;
+  readonly endedAt: number | undefined;
+  /** When its sleep, timeout or backoff ends. */
+  readonly until: number | undefined;
+}
+
+export interface RunStatus<Input = unknown, Result = unknown> extends RunSummary {
+  readonly input: Input;
+  /** Undefined unless it is completed. */
+  readonly result: Result | undefined;
+  /** The steps that have ended, in that order. */
+  readonly steps: readonly StepStatus[];
+  /** The steps that have not. */
+  readonly waitsFor: readonly StepStatus[];
+}
+
+type SignalInput<Schema> = Schema extends StandardSchema<infer Input, unknown> ? Input : never;
+
+const states: readonly RunState[] = ["running", "waiting", "paused", "completed", "failed", "cancelled"];
+const knownOptions: Known<WorkflowOptions> = {
+  concurrency: true,
+  input: true,
+  signals: true,
+  errors: true,
+  keepMs: true,
+  onError: true,
+};
+
+/** @throws TypeError, RangeError */
+export function definitionOf(name: string, perform: Definition["perform"], options: WorkflowOptions = {}): Definition {
+  requireFunction("workflow", perform);
+  requireKnown("workflow", options, knownOptions);
+  const { concurrency = 100, keepMs = defaultKeepMs, input, signals, errors } = options;
+  requireWhole("concurrency", concurrency, 1, 10_000);
+  // Those who wait for a result must have time to read it.
+  requireWhole("keepMs", keepMs, 1000);
+  for (const [each, value] of Object.entries(errors ?? {})) requireFunction(`errors.${each}`, value);
+  for (const [each, schema] of [...Object.entries(signals ?? {}), ...(input ? [["input", input] as const] : [])]) {
+    if (typeof schema?.["~standard"]?.validate === "function") continue;
+    throw new TypeError(`${each}: expected a Standard Schema; for Effect, use Schema.toStandardSchemaV1`);
+  }
+  const onError = reporterOf(`the workflow ${name}`, options.onError);
+  return { name, perform, input, signals, errors, concurrency, keepMs, onError };
+}
+
+export class Workflow<
+  Input = unknown,
+  Result = unknown,
+  Signals extends SignalSchemas = SignalSchemas,
+> implements AsyncDisposable {
+  readonly name: string;
+  readonly #client: ClientOf<typeof workflows>;
+  readonly #definition: Definition | undefined;
+  readonly #close: (() => Promise<void>) | undefined;
+
+  constructor(client: ClientOf<typeof workflows>, name: string, definition?: Definition, close?: () => Promise<void>) {
+    this.name = name;
+    this.#client = client;
+    this.#definition = definition;
+    this.#close = close;
+  }
+
+  /** Resolves when the run is stored. Rejects with InvalidInput, QuotaExceeded, or as clients do. */
+  async start(
+    ...[value, options = {}]: InputAnd<Input, StartOptions>
+  ): Promise<StartedRun<Result> & { readonly isDuplicate: boolean }> {
+    requireKnown("start", options, { id: true, deadlineMs: true, signal: true });
+    const { id = randomUUID(), ...call } = options;
+    const run = { ...this.#named(id), input: encodeValue("the input of a run", value) };
+    const checking = validated(this.#definition?.input, value, `the workflow ${this.name}`);
+    // Only an asynchronous schema is awaited, so that runs are stored in the order of the calls.
+    if (checking instanceof Promise) await checking;
+    return { id, isDuplicate: !(await this.#client.startRun(run, call)), result: () => this.result(id) };
+  }
+
+  /**
+   * Sends a value to the run's `waitFor`, also before it waits; `true` by default. Resolves with false if the run has ended, and
+   * rejects with RunNotFound if there is none.
+   */
+  async signal<Name extends keyof Signals & string>(
+    id: string,
+    name: Name,
+    ...[given, options]: InputAnd<SignalInput<Signals[Name]>, CallOptions>
+  ): Promise<boolean> {
+    requireText("signal", name);
+    const signal = { ...this.#named(id), name, value: encodeSignal(name, given) };
+    const schema = schemaOfSignal(this.#definition?.signals, name);
+    const checking = schema && validated(schema, decodeData(signal.value), `the signal ${name}`);
+    if (checking instanceof Promise) await checking;
+    return this.#client.signal(signal, options);
+  }
+
+  /** Waits for the end of a run, also while it is paused or nodes fail. Rejects with its error, RunCancelled or RunNotFound. */
+  async result(id: string, options?: Pick<CallOptions, "signal">): Promise<Result> {
+    requireKnown("result", options, signalOption);
+    for await (const outcome of this.#client.outcome.subscribe(this.#named(id), options)) {
+      // The function has returned this type.
+      if (outcome !== undefined) return valueOf(outcome, this.#definition?.errors) as Result;
+    }
+    throw options?.signal?.aborted ? new Cancelled({ reason: options.signal.reason }) : new Closed();
+  }
+
+  /** Resolves with undefined if there is no such run. */
+  async get(id: string, options?: QueryOptions): Promise<RunStatus<Input, Result> | undefined> {
+    const name = this.#named(id);
+    const run = await promiseOf(loadRun((from) => resultOf(this.#client.read({ ...name, from }, options))));
+    if (run === undefined) return undefined;
+    const { state, startedAt, endedAt, error, outcome } = run;
+    // `start` and the function have stored these types.
+    const input = decodeData(run.input) as Input;
+    const result = state === "completed" && outcome !== undefined ? (valueOf(outcome) as Result) : undefined;
+    const [steps, waitsFor] = [run.journal.map(statusOf), run.open.map(statusOf)];
+    return { id, state, startedAt, endedAt, error, input, result, steps, waitsFor };
+  }
+
+  /** The runs in one state or in all, beginning with the oldest. It reads them in pages, and lists none twice. */
+  list(options: QueryOptions & { readonly state?: RunState | undefined } = {}): AsyncGenerator<RunSummary, void> {
+    requireKnown("list", options, { ...queryOptions, state: true });
+    const { state, ...query } = options;
+    if (state !== undefined && !states.includes(state)) {
+      throw new RangeError(`state: expected one of ${states.join(", ")}, got ${state}`);
+    }
+    return leavable((signal) => this.#list(state === undefined ? states : [state], { ...query, signal }), query.signal);
+  }
+
+  /** The number of runs in each state. */
+  counts(options?: QueryOptions): Promise<Readonly<Record<RunState, number>>> {
+    return this.#client.counts(this.name, options);
+  }
+
+  /** Ends a run and its children at once; their functions do not go on. Resolves with false if there is none under way. */
+  async cancel(id: string, options?: CallOptions): Promise<boolean> {
+    return this.#client.cancel(this.#named(id), options);
+  }
+
+  /**
+   * Continues a failed run, and gives its failed step all attempts again; or tries a paused one. Resolves with false for other runs.
+   * Rejects if the function has answered the failure with further steps, because those may have undone earlier ones.
+   */
+  async retry(id: string, options?: CallOptions): Promise<boolean> {
+    return this.#client.retry(this.#named(id), options);
+  }
+
+  /** This instance takes no more runs, and hands over its present ones at once. The signals of their steps fire. */
+  async close(): Promise<void> {
+    await this.#close?.();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #named(id: string): RunName {
+    requireText("id", id, workflowLimits.idLength);
+    return { workflow: this.name, id };
+  }
+
+  async *#list(
+    wanted: readonly RunState[],
+    options: QueryOptions & { signal: AbortSignal },
+  ): AsyncGenerator<RunSummary, void> {
+    for (let from: number | undefined = 0; from !== undefined;) {
+      const page: RunList = await this.#client.list({ workflow: this.name, states: wanted, from }, options);
+      for (const run of page.runs) {
+        requireWanted(options.signal);
+        yield run;
+      }
+      from = page.next;
+    }
+  }
+}
+
+function statusOf(step: Partial<JournalEntry & OpenStep> & Omit<OpenStep, "until">): StepStatus {
+  const { key, failures, lastError, error = lastError, startedAt, endedAt, until } = step;
+  const { kind, name } = partsOfKey(key);
+  const isInBackoff = kind === "step" && until !== undefined;
+  return { kind, name, attempts: failures + (isInBackoff ? 0 : 1), error, startedAt, endedAt, until };
+}

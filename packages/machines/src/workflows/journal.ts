@@ -1,0 +1,128 @@
+/**
+ * What an instance and the machine tell each other about a run. Each thing that the function asks of `run` is a step here:
+ *
+ *     ask --> open --------------------------------> settle --> an entry of the journal
+ *              |  the instance performs it, or         ^
+ *              +- its outcome arrives in the machine --+
+ *
+ * Only the instance settles steps, so the journal has the order in which the function got their outcomes.
+ */
+import { messageOf } from "@synod/replica/internal";
+import type { ErrorClasses } from "../defined/definition.ts";
+import { describeError } from "../defined/errors.ts";
+import { jobLimits } from "../jobs/limits.ts";
+import { encodeValue } from "./limits.ts";
+
+export type RunState = "running" | "waiting" | "paused" | "completed" | "failed" | "cancelled";
+export type StepKind = "step" | "sleep" | "signal" | "call" | "child" | "changed";
+
+export interface RunName {
+  readonly workflow: string;
+  readonly id: string;
+}
+
+export interface StepOutcome {
+  /** The encoded result or error. Empty after a sleep or a timeout. */
+  readonly value: string;
+  /** The text of the error; undefined for a result. */
+  readonly error?: string | undefined;
+}
+
+/** Times are in milliseconds since 1970. */
+export interface OpenStep {
+  readonly key: string;
+  readonly startedAt: number;
+  /** The number of failed attempts, and why the last one has failed. */
+  failures: number;
+  lastError: string | undefined;
+  /** When its sleep, timeout or backoff ends. */
+  until: number | undefined;
+}
+
+export interface JournalEntry extends StepOutcome, Omit<OpenStep, "until"> {
+  readonly endedAt: number;
+}
+
+/** News of an open step. Without an outcome, its backoff has ended. */
+export interface Arrival {
+  readonly key: string;
+  readonly outcome: StepOutcome | undefined;
+}
+
+export type Ask =
+  | { readonly type: "step" | "changed" }
+  | { readonly type: "sleep"; readonly durationMs: number }
+  | { readonly type: "signal"; readonly timeoutMs: number | undefined }
+  | { readonly type: "child"; readonly id: string; readonly input: string }
+  | {
+      readonly type: "call";
+      readonly machine: string;
+      readonly version: number;
+      readonly command: string;
+      readonly input: string;
+    };
+
+export type StepEvent = { readonly key: string } & (
+  | Ask
+  /** Without an outcome, it is the one that has arrived. */
+  | { readonly type: "settle"; readonly outcome?: StepOutcome | undefined }
+  | { readonly type: "backoff"; readonly error: string; readonly backoffMs: number }
+);
+
+/** The step whose error has ended a run. It is handled if the function has asked for further steps after that error. */
+export interface FailedStep {
+  readonly key: string;
+  readonly isHandled: boolean;
+}
+
+/** Why an instance gives up a run. */
+export type Ending =
+  | { readonly type: "wait" }
+  | { readonly type: "pause"; readonly error: string }
+  | { readonly type: "end"; readonly outcome: StepOutcome; readonly failedStep?: FailedStep | undefined };
+
+export interface RunReport extends RunName {
+  /** The instance's job, and its hold on that. */
+  readonly job: string;
+  readonly hold: number;
+  /** The number of reports that the instance knows to be stored. */
+  readonly revision: number;
+  readonly events: readonly StepEvent[];
+  readonly ending: Ending | undefined;
+}
+
+export interface Receipt {
+  /** `over`: the job is done. `lost`: the hold has ended. `stale`: the instance must load the run. The last two store nothing. */
+  readonly status: "held" | "over" | "lost" | "stale";
+  readonly arrivals: readonly Arrival[];
+}
+
+/** @param count how often the run has used this kind and name, from 1 */
+export function stepKeyOf(kind: StepKind, name: string, count: number): string {
+  return `${kind} ${count} ${name}`;
+}
+
+export function partsOfKey(key: string): { readonly kind: StepKind; readonly name: string; readonly count: number } {
+  const [kind, count, ...name] = key.split(" ");
+  // `stepKeyOf` has made it.
+  return { kind: kind as StepKind, name: name.join(" "), count: Number(count) };
+}
+
+/** At least the bytes that a step takes in a report or an answer. */
+export function sizeOfStep(key: string, value = ""): number {
+  return 3 * key.length + value.length + jobLimits.errorLength;
+}
+
+/** An error that cannot be stored is replaced by the reason for that. */
+export function failureOf(thrown: unknown, errors: ErrorClasses = {}): StepOutcome & { readonly error: string } {
+  try {
+    const text = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : messageOf(thrown);
+    const cause = thrown instanceof Error && thrown.cause instanceof Error ? `; caused by ${thrown.cause.message}` : "";
+    const value = encodeValue("an error", describeError(thrown, errors));
+    return { value, error: `${text}${cause}`.slice(0, jobLimits.errorLength) };
+  } catch (failure) {
+    return failureOf(
+      new RangeError(`an error cannot be stored: ${messageOf(failure).slice(0, jobLimits.errorLength)}`),
+    );
+  }
+}

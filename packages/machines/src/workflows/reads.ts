@@ -1,0 +1,100 @@
+/** The queries for runs. Each answer is a page, whatever the size of a run or the number of runs. */
+import { requireWhole } from "../jobs/limits.ts";
+import { sizeOfStep, type Arrival, type JournalEntry, type OpenStep, type RunName, type RunState } from "./journal.ts";
+import { workflowLimits } from "./limits.ts";
+import type { StoredRun, StoredWorkflow, Workflows } from "./run-state.ts";
+
+/** Times are in milliseconds since 1970. */
+export interface RunSummary {
+  readonly id: string;
+  readonly state: RunState;
+  readonly startedAt: number;
+  readonly endedAt: number | undefined;
+  /** Why it is paused, or has no result. */
+  readonly error: string | undefined;
+}
+
+export interface RunPage
+  extends RunSummary, Readonly<Pick<StoredRun, "token" | "job" | "revision" | "input" | "outcome">> {
+  readonly journal: readonly JournalEntry[];
+  readonly open: readonly OpenStep[];
+  /** Only the last page has them. */
+  readonly arrivals: readonly Arrival[];
+  /** Where the next page begins; undefined after the last one. */
+  readonly next: number | undefined;
+}
+
+export interface RunList {
+  readonly runs: readonly RunSummary[];
+  readonly next: number | undefined;
+}
+
+const minListed = 250;
+
+/** The positions count through the journal, and then through the open steps. */
+export function read(all: Workflows, { workflow, id, from }: RunName & { readonly from: number }): RunPage | undefined {
+  requireWhole("from", from, 0);
+  const run = all.get(workflow)?.runs.get(id);
+  if (run === undefined) return undefined;
+  const [journal, open, steps] = [[] as JournalEntry[], [] as OpenStep[], [...run.open.values()]];
+  const end = run.journal.length + steps.length;
+  let position = from;
+  for (let sizeBytes = 0; position < end && sizeBytes < workflowLimits.pageBytes; position++) {
+    const [entry, step] = [run.journal[position], steps[position - run.journal.length]];
+    if (entry !== undefined) journal.push(entry);
+    else if (step !== undefined) open.push(shown(step));
+    sizeBytes += sizeOfStep((entry ?? step)?.key ?? "", entry?.value);
+  }
+  const { token, job, revision, input, outcome } = run;
+  const [next, arrivals] = position < end ? [position, []] : [undefined, arrivalsOf(run)];
+  return { ...summaryOf(run), token, job, revision, input, outcome, journal, open, arrivals, next };
+}
+
+/** The oldest of them. The next ones follow when these are settled. */
+export function arrivalsOf({ arrived, open }: StoredRun): Arrival[] {
+  const arrivals: Arrival[] = [];
+  let sizeBytes = 0;
+  for (const key of arrived) {
+    const outcome = open.get(key)?.outcome;
+    arrivals.push({ key, outcome });
+    sizeBytes += sizeOfStep(key, outcome?.value);
+    if (sizeBytes >= workflowLimits.pageBytes) break;
+  }
+  return arrivals;
+}
+
+export interface ListRequest {
+  readonly workflow: string;
+  readonly states: readonly RunState[];
+  readonly from: number;
+}
+
+export function list(all: Workflows, { workflow: name, states, from }: ListRequest): RunList {
+  const workflow = all.get(name);
+  const { runs, next } = workflow === undefined ? { runs: [], next: undefined } : runsFrom(workflow, states, from);
+  return { runs: runs.map(summaryOf).toSorted((one, other) => one.startedAt - other.startedAt), next };
+}
+
+export function runsFrom(
+  workflow: StoredWorkflow,
+  states: readonly RunState[],
+  from: number,
+): { readonly runs: readonly StoredRun[]; readonly next: number | undefined } {
+  const lists = [...new Set(states)].map((state) => workflow.groups[state]);
+  const groups = new Set(lists.flatMap((each) => [...each.keys()]).filter((group) => group >= from));
+  const runs: StoredRun[] = [];
+  for (const group of [...groups].toSorted((one, other) => one - other)) {
+    if (runs.length >= minListed) return { runs, next: group };
+    const ids = lists.flatMap((each) => [...(each.get(group) ?? [])]);
+    runs.push(...ids.flatMap((id) => workflow.runs.get(id) ?? []));
+  }
+  return { runs, next: undefined };
+}
+
+function summaryOf({ id, state, startedAt, endedAt, pause, outcome }: StoredRun): RunSummary {
+  return { id, state, startedAt, endedAt, error: pause ?? outcome?.error };
+}
+
+function shown({ key, startedAt, failures, lastError, until }: OpenStep): OpenStep {
+  return { key, startedAt, failures, lastError, until };
+}

@@ -1,0 +1,175 @@
+/** Stores what an instance reports about a run. */
+import { callByName } from "../defined/definition.ts";
+import { decodeData } from "../jobs/job-data.ts";
+import { jobLimits, requireText, requireWhole } from "../jobs/limits.ts";
+import { queues } from "../jobs/queues.ts";
+import { failureOf, partsOfKey } from "./journal.ts";
+import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "./journal.ts";
+import { encodeValue, workflowLimits } from "./limits.ts";
+import { arrivalsOf } from "./reads.ts";
+import { Life, runQueueOf, type StoredStep, type WorkflowContext, type Workflows } from "./run-state.ts";
+
+type EventOf<Type> = Extract<StepEvent, { readonly type: Type }>;
+
+export function advance(all: Workflows, report: RunReport, context: WorkflowContext): Receipt {
+  const { job, hold, events, ending } = report;
+  const life = Life.of(all, report, context);
+  if (life === undefined || job === "" || life.run.job !== job) return { status: "over", arrivals: [] };
+  const { run } = life;
+  const isHeld = context.machine(queues).holds({ queue: runQueueOf(report.workflow), id: job, hold });
+  if (!isHeld || run.revision !== report.revision) return { status: isHeld ? "stale" : "lost", arrivals: [] };
+  run.revision += 1;
+  if (ending?.type !== "pause") life.enter("running");
+  for (const event of events) {
+    apply(life, event);
+    failIfTooLarge(life);
+    if (run.job === "") break;
+  }
+  if (run.job !== "" && ending !== undefined) giveUp(life, ending);
+  return run.job === "" ? { status: "over", arrivals: [] } : { status: "held", arrivals: arrivalsOf(run) };
+}
+
+/** The same for a report that a full cluster accepts, too. */
+export function finish(all: Workflows, report: RunReport, context: WorkflowContext): Receipt {
+  if (!makesRoom(report)) throw new TypeError("finish: expected a report that ends a run, and starts nothing");
+  return advance(all, report, context);
+}
+
+export function makesRoom({ events, ending }: RunReport): boolean {
+  const isLast = ending !== undefined && ending.type !== "wait";
+  return isLast && events.every(({ type }) => type !== "call" && type !== "child");
+}
+
+function apply(life: Life, event: StepEvent): void {
+  const { key } = event;
+  switch (event.type) {
+    case "step":
+      return begin(life, key);
+    case "changed":
+      open(life, key);
+      return settle(life, key, { value: "" });
+    case "sleep":
+      return setTimer(life, open(life, key), event.durationMs);
+    case "signal":
+      return awaitSignal(life, event);
+    case "call":
+      open(life, key);
+      return life.arrive(key, call(life, event));
+    case "child":
+      return startChild(life, event);
+    case "backoff":
+      return backOff(life, event);
+    case "settle":
+      return settle(life, key, event.outcome);
+  }
+}
+
+function open({ run, context }: Life, key: string): StoredStep {
+  requireText("step", key, 2 * jobLimits.nameLength);
+  if (run.open.has(key)) throw new RangeError(`the run ${run.id} has asked twice for ${key}`);
+  const step: StoredStep = {
+    key,
+    startedAt: context.now,
+    failures: 0,
+    lastError: undefined,
+    until: undefined,
+    timer: 0,
+    outcome: undefined,
+    revision: run.revision,
+    child: undefined,
+  };
+  run.open.set(key, step);
+  return step;
+}
+
+/** An attempt begins. The step is open already after a backoff or a takeover. */
+function begin(life: Life, key: string): void {
+  if (life.run.open.has(key)) life.run.arrived.delete(key);
+  else open(life, key);
+}
+
+function setTimer(life: Life, step: StoredStep, delayMs: number): void {
+  requireWhole("a delay", delayMs, 0, 2 * jobLimits.durationMs);
+  if (delayMs === 0) return life.arrive(step.key, outcomeWhenDue(step.key));
+  step.until = life.context.now + delayMs;
+  step.timer = life.context.after(delayMs).due({ ...life.name, key: step.key });
+}
+
+export function outcomeWhenDue(key: string): StepOutcome | undefined {
+  return partsOfKey(key).kind === "step" ? undefined : { value: "" };
+}
+
+function awaitSignal(life: Life, { key, timeoutMs }: EventOf<"signal">): void {
+  const [{ run }, step, { name }] = [life, open(life, key), partsOfKey(key)];
+  const index = run.signals.findIndex((each) => each.name === name);
+  const [early] = index === -1 ? [] : run.signals.splice(index, 1);
+  if (early !== undefined) {
+    run.sizeBytes -= early.value.length;
+    life.arrive(key, { value: early.value });
+  } else if (timeoutMs !== undefined) setTimer(life, step, timeoutMs);
+}
+
+function call({ context }: Life, { machine, version, command, input }: EventOf<"call">): StepOutcome {
+  return Reflect.get(context, callByName)(
+    { machine, version, name: command, input: decodeData(input) },
+    (answer: unknown) => ({ value: encodeValue(`the answer of ${command}`, answer) }),
+    failureOf,
+  );
+}
+
+function startChild(life: Life, { key, id, input }: EventOf<"child">): void {
+  const [{ all, context }, step, name] = [life, open(life, key), { workflow: partsOfKey(key).name, id }];
+  const known = Life.of(all, name, context);
+  const { run: child } = known ?? Life.start(all, name, input, context);
+  if (known === undefined) step.child = id;
+  if (child.outcome === undefined) child.parents.push({ ...life.name, token: life.run.token, key });
+  else life.arrive(key, { ...child.outcome });
+}
+
+function backOff(life: Life, { key, error, backoffMs }: EventOf<"backoff">): void {
+  const step = openStep(life, key);
+  const doubled = Math.min(backoffMs * 2 ** Math.min(step.failures, 32), Math.max(backoffMs, jobLimits.backoffMs));
+  step.failures += 1;
+  step.lastError = String(error).slice(0, jobLimits.errorLength);
+  setTimer(life, step, Math.floor(doubled * (1 + life.context.random() / 2)));
+}
+
+function settle(life: Life, key: string, given: StepOutcome | undefined): void {
+  const { run, context } = life;
+  const { startedAt, failures, lastError, outcome = given } = openStep(life, key);
+  const { value, error } = checked(outcome);
+  run.open.delete(key);
+  if (given === undefined) run.arrived.delete(key);
+  else run.sizeBytes += value.length;
+  run.journal.push({ key, value, error, startedAt, endedAt: context.now, failures, lastError });
+}
+
+function giveUp(life: Life, ending: Ending): void {
+  if (ending.type === "pause") life.pause(String(ending.error).slice(0, jobLimits.errorLength));
+  else if (ending.type === "end") {
+    life.run.failedStep = ending.failedStep;
+    life.end(ending.outcome.error === undefined ? "completed" : "failed", checked(ending.outcome));
+  } else if (life.run.arrived.size === 0) life.wait();
+}
+
+function failIfTooLarge(life: Life): void {
+  const { journal, open: steps, sizeBytes, id } = life.run;
+  const isTooLong = journal.length + steps.size > workflowLimits.steps;
+  if (!isTooLong && sizeBytes <= workflowLimits.runBytes) return;
+  const limit = isTooLong ? `${workflowLimits.steps} steps` : `${workflowLimits.runBytes} bytes of results`;
+  const advice = "divide its work among other runs, which it can start with run.start";
+  life.end("failed", failureOf(new RangeError(`the run ${id} has more than ${limit}; ${advice}`)));
+}
+
+function openStep({ run }: Life, key: string): StoredStep {
+  const step = run.open.get(key);
+  if (step === undefined) throw new RangeError(`the run ${run.id} has not asked for ${key}`);
+  return step;
+}
+
+function checked(outcome: StepOutcome | undefined): StepOutcome {
+  if (typeof outcome?.value !== "string" || outcome.value.length > workflowLimits.valueBytes) {
+    throw new TypeError("outcome: expected an encoded value");
+  }
+  return { value: outcome.value, error: outcome.error?.slice(0, jobLimits.errorLength) };
+}
