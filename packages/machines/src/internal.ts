@@ -51,5 +51,6 @@ export * from "./workflows/journal.ts";
 export * from "./workflows/limits.ts";
 export type { RunList, RunPage, RunSummary } from "./workflows/reads.ts";
 export { makesRoom } from "./workflows/reports.ts";
-export { runQueueOf, type RunJob } from "./workflows/run-state.ts";
+export { runQueueOf } from "./jobs/queue-state.ts";
+export type { RunJob } from "./workflows/run-state.ts";
 export { workflows } from "./workflows/workflows.ts";

@@ -65,7 +65,10 @@ export function beginAttempt(
       return aborted.signal;
     },
   };
-  new Promise((resolve) => resolve(perform(given))).then(succeed, fail);
+  // The caller is in the middle of an answer of its session, which the step may use, too.
+  Promise.resolve()
+    .then(() => isOver || perform(given))
+    .then(succeed, fail);
   return (reason) => {
     end();
     aborted.abort(reason);

@@ -29,6 +29,8 @@ export type LoadedRun = Pick<
   "id" | "token" | "revision" | "input" | "journal" | "open" | "arrivals" | "error"
 >;
 
+const never = new AbortController().signal;
+
 export class Execution {
   readonly #link: Link;
   readonly #definition: Definition;
@@ -120,11 +122,18 @@ export class Execution {
   *#report(events: readonly StepEvent[], ending: Ending | undefined): Routine<Receipt["status"]> {
     const [{ name: workflow }, { id }, { id: job, hold }] = [this.#definition, this.#run, this.#job];
     const report: RunReport = { workflow, id, job, hold, revision: this.#revision, events, ending };
+    // The instance must learn that a call was aborted, even if it has lost the run by then.
+    const signal = events.some(({ type }) => type === "call") ? never : this.#lost;
     let receipt: Receipt;
     this.#isAlerted = false;
     try {
-      receipt = yield* command(this.#link, workflows, makesRoom(report) ? "finish" : "advance", report, this.#lost);
+      receipt = yield* command(this.#link, workflows, makesRoom(report) ? "finish" : "advance", report, signal);
     } catch (failure) {
+      if (failure instanceof CallAborted && this.#lost.aborted) {
+        const aborted = { workflow, id, job, revision: report.revision, error: failure.message };
+        yield* command(this.#link, workflows, "pauseAborted", aborted, never);
+        this.#tell({ type: "pause", error: failure.message });
+      }
       return yield* this.#recover(failure);
     }
     if (receipt.status === "over") this.#tell(ending);

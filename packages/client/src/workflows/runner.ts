@@ -50,10 +50,7 @@ export class WorkflowRunner {
       try {
         const loaded = isNew ? newRun(job, id, input ?? "") : yield* this.#load(job, id, lost);
         if (loaded === undefined) return undefined;
-        const execution = new Execution(this.#link, this.#definition, job, lost, loaded);
-        this.#executions.set(execution, id);
-        const status = yield* execution.perform();
-        this.#executions.delete(execution);
+        const status = yield* this.#perform(new Execution(this.#link, this.#definition, job, lost, loaded), id);
         if (status === "over") return undefined;
         if (status === "lost") break;
       } catch (failure) {
@@ -61,6 +58,15 @@ export class WorkflowRunner {
       }
     }
     return "its instance has lost it";
+  }
+
+  *#perform(execution: Execution, id: string): ReturnType<Execution["perform"]> {
+    this.#executions.set(execution, id);
+    try {
+      return yield* execution.perform();
+    } finally {
+      this.#executions.delete(execution);
+    }
   }
 
   /** Undefined if the run no longer needs this job. */

@@ -2,8 +2,13 @@
 import { RefusalError } from "@synod/replica/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { readValue, writeValue } from "../data/value-bytes.ts";
-import { callByName, setTimerOf, type CommandContext, type MachineDefinition } from "../defined/definition.ts";
-import type { ErrorClasses } from "../defined/definition.ts";
+import {
+  callByName,
+  setTimerOf,
+  type CommandContext,
+  type ErrorClasses,
+  type MachineDefinition,
+} from "../defined/definition.ts";
 import { newJob } from "../jobs/new-job.ts";
 import { queues } from "../jobs/queues.ts";
 import { encodeSignal, encodeValue } from "../workflows/limits.ts";

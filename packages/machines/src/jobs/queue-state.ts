@@ -9,7 +9,7 @@
  *
  * A job is blocked while an earlier one with its key is neither completed nor dead.
  */
-import type { CommandContext } from "../defined/definition.ts";
+import { setTimerOf, type CommandContext } from "../defined/definition.ts";
 import { jobLimits } from "./limits.ts";
 import { append, newLine, prepend, removeAt, type Line } from "./line.ts";
 import { afterLoss, isGuilty, type Isolation, type Suspicion } from "./suspicion.ts";
@@ -87,6 +87,11 @@ export function fromVersion1(old: Queues): Queues {
   return old;
 }
 
+/** The queue whose jobs are the runs of a workflow. Its dead letters go to the machine of the workflows. */
+export function runQueueOf(workflow: string): string {
+  return `synod/workflows/${workflow}`;
+}
+
 export function firstOf({ jobs }: StoredQueue, line: Line): StoredJob | undefined {
   return jobs.get(line.ids.get(line.first) ?? "");
 }
@@ -144,6 +149,12 @@ export class Steps {
     if (isCharged) job.attempt += 1;
   }
 
+  /** Forgets the losses of an active job that has shown progress since. */
+  acquit(job: StoredJob): void {
+    delete job.suspicion;
+    job.attempt = 1;
+  }
+
   complete(job: StoredJob): void {
     const { id, keepIdMs } = job;
     if (keepIdMs === 0) return this.remove(job);
@@ -170,6 +181,9 @@ export class Steps {
     job.error = error;
     this.#grow(error.length);
     this.#enter(job, "dead", append(this.queue.dead, job.id));
+    if (!this.queue.name.startsWith(runQueueOf(""))) return;
+    const letter = { queue: this.queue.name, id: job.id, data: job.data };
+    Reflect.get(this.#context, setTimerOf)("synod/workflows", "bury", letter);
   }
 
   /** Lets a delayed job wait for a worker. */

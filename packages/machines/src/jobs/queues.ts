@@ -61,6 +61,8 @@ export const queues = defineMachine(import.meta, {
       const job = state.byName.get(queue)?.jobs.get(id);
       return job?.stage === "active" && job.place === hold;
     },
+    acquit: (state, name: JobName, context: QueueContext) =>
+      change(state, name, context, ["active"], (steps, job) => steps.acquit(job)),
     retry: (state, name: JobName, context: QueueContext) =>
       change(state, name, context, ["dead"], (steps, job) => {
         if (name.queue.startsWith(timerQueueOf(""))) return setTimerAgain(steps, job, context);

@@ -2,12 +2,13 @@
 import { callByName } from "../defined/definition.ts";
 import { decodeData } from "../jobs/job-data.ts";
 import { jobLimits, requireText, requireWhole } from "../jobs/limits.ts";
+import { runQueueOf } from "../jobs/queue-state.ts";
 import { queues } from "../jobs/queues.ts";
 import { failureOf, partsOfKey } from "./journal.ts";
 import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "./journal.ts";
 import { encodeValue, workflowLimits } from "./limits.ts";
 import { arrivalsOf } from "./reads.ts";
-import { Life, runQueueOf, type StoredStep, type WorkflowContext, type Workflows } from "./run-state.ts";
+import { Life, type StoredStep, type WorkflowContext, type Workflows } from "./run-state.ts";
 
 type EventOf<Type> = Extract<StepEvent, { readonly type: Type }>;
 
@@ -19,6 +20,7 @@ export function advance(all: Workflows, report: RunReport, context: WorkflowCont
   const isHeld = context.machine(queues).holds({ queue: runQueueOf(report.workflow), id: job, hold });
   if (!isHeld || run.revision !== report.revision) return { status: isHeld ? "stale" : "lost", arrivals: [] };
   run.revision += 1;
+  noteProgress(life, report);
   if (ending?.type !== "pause") life.enter("running");
   for (const event of events) {
     apply(life, event);
@@ -35,9 +37,31 @@ export function finish(all: Workflows, report: RunReport, context: WorkflowConte
   return advance(all, report, context);
 }
 
+/**
+ * Pauses a run whose call of a machine was aborted. That takes longer than a lease, so the instance has no hold any more. Without
+ * this, one instance after another would repeat the call, and stop all machines each time.
+ */
+export function pauseAborted(
+  all: Workflows,
+  report: Omit<RunReport, "hold" | "events" | "ending"> & { readonly error: string },
+  context: WorkflowContext,
+): void {
+  const life = Life.of(all, report, context);
+  if (life?.run.job !== report.job || life.run.revision !== report.revision || report.job === "") return;
+  giveUp(life, { type: "pause", error: report.error });
+}
+
 export function makesRoom({ events, ending }: RunReport): boolean {
   const isLast = ending !== undefined && ending.type !== "wait";
   return isLast && events.every(({ type }) => type !== "call" && type !== "child");
+}
+
+/** Only a run that loses its instances without any progress fails for that. A long one may outlive many. */
+function noteProgress({ run, context }: Life, { workflow, job, hold, events }: RunReport): void {
+  if (run.hold === 0) run.hold = hold;
+  if (run.hold === hold || !events.some(({ type }) => type === "settle")) return;
+  context.machine(queues).acquit({ queue: runQueueOf(workflow), id: job });
+  run.hold = hold;
 }
 
 function apply(life: Life, event: StepEvent): void {
@@ -120,6 +144,9 @@ function call({ context }: Life, { machine, version, command, input }: EventOf<"
 function startChild(life: Life, { key, id, input }: EventOf<"child">): void {
   const [{ all, context }, step, name] = [life, open(life, key), { workflow: partsOfKey(key).name, id }];
   const known = Life.of(all, name, context);
+  if (known?.run.token === life.run.token && name.workflow === life.workflow.name) {
+    return life.arrive(key, failureOf(new RangeError(`the run ${id} cannot be its own child; give that another id`)));
+  }
   const { run: child } = known ?? Life.start(all, name, input, context);
   if (known === undefined) step.child = id;
   if (child.outcome === undefined) child.parents.push({ ...life.name, token: life.run.token, key });

@@ -9,6 +9,7 @@
 import type { CommandContext } from "../defined/definition.ts";
 import { jobLimits, QueueFull, requireText } from "../jobs/limits.ts";
 import { defaultJobSettings, newJob } from "../jobs/new-job.ts";
+import { runQueueOf } from "../jobs/queue-state.ts";
 import { queues } from "../jobs/queues.ts";
 import type { FailedStep, JournalEntry, OpenStep, RunName, RunState, StepOutcome } from "./journal.ts";
 import { defaultKeepMs, workflowLimits } from "./limits.ts";
@@ -35,6 +36,8 @@ export interface StoredRun {
   /** The id of its job, or empty. */
   job: string;
   jobs: number;
+  /** The hold on that job under which it has last made progress; 0 before the first report. */
+  hold: number;
   revision: number;
   readonly journal: JournalEntry[];
   readonly open: Map<string, StoredStep>;
@@ -76,10 +79,6 @@ const maxAlerts = 32;
 /** The first pause before a run is tried again. It doubles each time. */
 const resumeMs = 5000;
 const jobSettings = { ...defaultJobSettings, backoffMs: 0, maxJobs: jobLimits.jobs, maxBytes: jobLimits.sizeBytes };
-
-export function runQueueOf(workflow: string): string {
-  return `synod/workflows/${workflow}`;
-}
 
 export function newWorkflow(name: string): StoredWorkflow {
   const byState = <Value>(value: () => Value): Record<RunState, Value> => ({
@@ -142,6 +141,7 @@ export class Life {
       state: "running",
       job: "",
       jobs: 0,
+      hold: 0,
       revision: 0,
       journal: [],
       open: new Map(),
@@ -252,7 +252,7 @@ export class Life {
     const { run } = this;
     const id = `${run.token}.${run.jobs}`;
     this.context.machine(queues).add(newJob(runQueueOf(this.workflow.name), data, {}, () => id, jobSettings));
-    [run.job, run.jobs] = [id, run.jobs + 1];
+    [run.job, run.jobs, run.hold] = [id, run.jobs + 1, 0];
   }
 
   #closeSteps(): void {

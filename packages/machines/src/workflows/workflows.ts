@@ -2,13 +2,14 @@
 import { defineMachine } from "../defined/definition.ts";
 import { decodeData } from "../jobs/job-data.ts";
 import { requireText, requireWhole } from "../jobs/limits.ts";
+import { runQueueOf } from "../jobs/queue-state.ts";
 import { queues } from "../jobs/queues.ts";
 import { notFound, RunCancelled } from "./errors.ts";
 import { failureOf, partsOfKey, type RunName, type StepOutcome } from "./journal.ts";
 import { workflowLimits } from "./limits.ts";
 import { list, read, runsFrom } from "./reads.ts";
-import { advance, finish, outcomeWhenDue } from "./reports.ts";
-import { Life, newWorkflow, runQueueOf, workflowOf } from "./run-state.ts";
+import { advance, finish, outcomeWhenDue, pauseAborted } from "./reports.ts";
+import { Life, newWorkflow, workflowOf } from "./run-state.ts";
 import type { StoredRun, StoredStep, WorkflowContext, Workflows } from "./run-state.ts";
 
 export const workflows = defineMachine(import.meta, {
@@ -24,6 +25,7 @@ export const workflows = defineMachine(import.meta, {
     join,
     advance,
     finish,
+    pauseAborted,
     // Timers run the following commands.
     due: (all, step: RunName & { readonly key: string }, context: WorkflowContext) =>
       Life.of(all, step, context)?.notify(step.key, outcomeWhenDue(step.key)),
@@ -151,17 +153,10 @@ function resumePaused(
 }
 
 /** The job of a run has become a dead letter. A paused run would be tried again, and end further instances, so it fails. */
-function bury(
-  all: Workflows,
-  job: Readonly<Record<"queue" | "id" | "data" | "error", string>>,
-  context: WorkflowContext,
-): void {
+function bury(all: Workflows, job: Readonly<Record<"queue" | "id" | "data", string>>, context: WorkflowContext): void {
   const [workflow, id] = [job.queue.slice(runQueueOf("").length), String(Object(decodeData(job.data))[0])];
   const life = Life.of(all, { workflow, id }, context);
   if (!context.machine(queues).remove({ queue: job.queue, id: job.id }) || life?.run.job !== job.id) return;
   const advice = "find out whether it ends or blocks their process, and then retry it";
-  life.end(
-    "failed",
-    failureOf(new Error(`the run ${id} has lost its instance again and again; ${advice} (${job.error})`)),
-  );
+  life.end("failed", failureOf(new Error(`the run ${id} has lost its instance again and again; ${advice}`)));
 }
