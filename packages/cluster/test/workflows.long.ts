@@ -1,0 +1,50 @@
+import type { Run } from "@synod/client";
+import { expect, test } from "vitest";
+import { Cluster } from "../src/index.ts";
+import { newFolder } from "./folders.ts";
+
+test("a thousand runs survive a failover and a restart, and no stored step runs again", async () => {
+  const options = { data: newFolder(), placement: "cluster" } as const;
+  const ids = Array.from({ length: 1000 }, (_, index) => index);
+  const [charged, halfway, shipped] = [new Set<string>(), Promise.withResolvers<void>(), [] as string[]];
+  const perform = async (run: Run, order: number): Promise<number> => {
+    const price = await run.step("charge", ({ key }) => {
+      if (charged.add(key).size === 500) halfway.resolve();
+      return 2 * order;
+    });
+    await run.waitFor("packed");
+    await run.step("ship", ({ key }) => shipped.push(key));
+    return price;
+  };
+  {
+    await using cluster = await Cluster.start(options);
+    // On a busy machine, the failover may outlast a lease.
+    const orders = cluster.workflow("orders", perform, { onError: () => undefined });
+    const started = Promise.all(ids.map((id) => orders.start(id, { id: String(id), deadlineMs: 60_000 })));
+    await halfway.promise;
+    await cluster.kill((await cluster.status()).leader || 1);
+    await started;
+    await expect.poll(() => orders.counts(), { timeout: 60_000 }).toMatchObject({ waiting: 1000 });
+    expect(charged.size).toBe(1000);
+  }
+  charged.clear();
+  await using cluster = await Cluster.start(options);
+  const orders = cluster.workflow("orders", perform);
+  await Promise.all(ids.map((id) => orders.signal(String(id), "packed", true, { deadlineMs: 60_000 })));
+  expect(await Promise.all(ids.map((id) => orders.result(String(id))))).toEqual(ids.map((id) => 2 * id));
+  expect([charged.size, new Set(shipped).size]).toEqual([0, 1000]);
+});
+
+test("a cluster that closes gives its runs back", async () => {
+  const options = { data: newFolder(), nodes: 1, placement: "cluster" } as const;
+  const begun = Promise.withResolvers<AbortSignal>();
+  {
+    await using cluster = await Cluster.start(options);
+    const hang = ({ signal }: { signal: AbortSignal }) => new Promise(() => begun.resolve(signal));
+    await cluster.workflow("flow", (run) => run.step("hang", hang)).start();
+    await begun.promise;
+  }
+  expect((await begun.promise).aborted).toBe(true);
+  await using cluster = await Cluster.start(options);
+  expect(await cluster.queue("synod/workflows/flow").counts()).toMatchObject({ waiting: 1, active: 0 });
+});
