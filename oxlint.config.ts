@@ -142,7 +142,7 @@ export default defineConfig({
         ],
       },
     },
-    // Node ignores the promise of a listener. These two handle their errors, or may end the process with them.
+    // Node ignores the promise of a listener. This one may end the process with its error.
     { files: ["examples/08-service/service.ts"], rules: { "typescript/no-misused-promises": "off" } },
   ],
 });

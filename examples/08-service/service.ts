@@ -1,43 +1,74 @@
-// One of three instances of a shop. Each runs the same command:
-// SYNOD_PEERS=a.example,b.example,c.example SYNOD_SECRET_FILE=secret SYNOD_DATA=data node service.ts 8001
+// One of three instances of a shop for tickets. Each runs the same command, with its port and its provider of payments:
+// SYNOD_PEERS=a.example,b.example,c.example SYNOD_SECRET_FILE=secret SYNOD_DATA=data node service.ts 8001 https://pay.example
 import { createServer } from "node:http";
-import { defineMachine, joinCluster } from "synod";
+import { defineMachine, FinalError, joinCluster, type Run, type StepAttempt } from "synod";
 
-export const shop = defineMachine(import.meta, {
-  name: "shop",
+export const seats = defineMachine(import.meta, {
+  name: "seats",
   version: 1,
-  initial: (): string[] => [],
+  initial: () => new Set<string>(),
   commands: {
-    order(items, item: string, { queue }) {
-      queue<number>("parcels").add(items.push(item)); // one atomic step: no order without its parcel
-      return items.length;
+    hold(taken, seat: string) {
+      if (taken.has(seat)) return false;
+      taken.add(seat);
+      return true;
     },
+    release: (taken, seat: string) => taken.delete(seat),
   },
-  queries: { items: (items) => items, count: (items) => items.length },
+  queries: { taken: (taken) => [...taken] },
 });
 
-const [port] = process.argv.slice(2);
-const patiently = { deadlineMs: 60_000 };
-const cluster = await joinCluster({ machines: [shop] });
-const [store, orders, parcels] = [cluster.client(), cluster.clientOf(shop), cluster.queue<number>("parcels")];
+const [port, provider] = process.argv.slice(2);
 
-const working = { concurrency: 4, visibilityTimeoutMs: 5000 };
-const worker = parcels.work(({ data }) => console.log(`shipped ${data}`), working);
-const reports = await cluster.schedule("report", { everyMs: 1000, ...patiently }, async ({ scheduledAt }) => {
-  const lock = await store.lock("report/lock", { ttlMs: 3000 }); // the run before may still be going
-  const report = async () => store.put("report", `${await orders.count()} orders`, { lock });
-  await report().finally(() => lock.release());
-  console.log(`reported ${scheduledAt.toISOString()}`);
-});
+/** A step may run again after a crash. The provider recognises that by the key. */
+const post = (path: string) => async (attempt: StepAttempt) => {
+  const headers = { "idempotency-key": attempt.key };
+  const response = await fetch(`${provider}/${path}`, { method: "POST", headers, signal: attempt.signal });
+  if (response.status === 402) throw new FinalError("the card was declined");
+  if (!response.ok) throw new Error(`${path}: the provider has answered ${response.status}`);
+  return response.text();
+};
 
-const server = createServer(async ({ url = "/" }, response) => {
+async function sell(run: Run, seat: string): Promise<string> {
+  if (!(await run.call(seats).hold(seat))) return "sold out";
   try {
-    response.end(String(await orders.order(url.slice(1), patiently)));
+    await run.step("charge", post(`charge/${run.id}`), { attempts: 10, timeoutMs: 30_000 });
   } catch (error) {
-    response.writeHead(503).end(String(error));
+    if (!(error instanceof FinalError)) throw error; // it may be charged: the run fails, and can be retried
+    await run.call(seats).release(seat);
+    return "declined";
   }
+  if (!(await run.waitFor("confirmed", { timeoutMs: 900_000 }))) {
+    await run.step("refund", post(`refund/${run.id}`));
+    await run.call(seats).release(seat);
+    return "refunded";
+  }
+  await run.sleep(1000); // as durable as a sleep of a month
+  await run.step("ship", post(`ship/${run.id}`));
+  return "shipped";
+}
+
+const cluster = await joinCluster({ machines: [seats] });
+const checkout = cluster.workflow("checkout", sell, { errors: { FinalError } });
+
+/** /order/ID/SEAT, /confirm/ID and /cancel/ID. Any instance serves any order, and a request can be repeated. */
+async function serve(path: string): Promise<unknown> {
+  const [, action, id = "", seat = ""] = path.split("/");
+  if (action === "order") await checkout.start(seat, { id });
+  if (action === "confirm" || action === "cancel") await checkout.signal(id, "confirmed", action === "confirm");
+  const run = await checkout.get(id);
+  return run?.result ?? run?.state ?? "unknown";
+}
+
+const server = createServer(({ url = "/" }, response) => {
+  serve(url).then(
+    (answer) => response.end(String(answer)),
+    (error) => response.writeHead(503).end(String(error)),
+  );
 }).listen(Number(port), "127.0.0.1", () => console.log("listening at", server.address()));
+
 process.once("SIGTERM", async () => {
   await server[Symbol.asyncDispose]();
-  for (const part of [reports, worker, cluster]) await part.close();
+  await checkout.close(); // the other instances continue its runs at once
+  await cluster.close();
 });

@@ -1,9 +1,11 @@
-/** The service of examples/08-service as three processes, which are killed while clients order. */
+/** The shop of examples/08-service as three processes, which are killed and replaced while customers order. */
 import { connect } from "@synod/client";
 import { defineMachine } from "@synod/machines";
 import { keysFromSecret } from "@synod/node";
 import { freePorts } from "@synod/transports/network";
-import { copyFileSync, mkdirSync, symlinkSync } from "node:fs";
+import { once } from "node:events";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { secret } from "./peers.ts";
@@ -11,172 +13,246 @@ import { newFolder, Script, type Program } from "./program.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const soon = { timeout: 90_000, interval: 50 };
-const patient = { deadlineMs: soon.timeout };
-/** As in the example. A worker that dies has at most this many jobs. */
-const concurrency = 4;
+const nodes = [1, 2, 3];
 
 /** A client needs only the names of the functions. */
-const shop = defineMachine(import.meta, {
-  name: "shop",
+const seats = defineMachine(import.meta, {
+  name: "seats",
   version: 1,
   initial: () => ({}),
   commands: {},
-  queries: { items: (): string[] => [] },
+  queries: { taken: (): string[] => [] },
 });
 
-class Deployment {
-  /** Every process that has run the service. */
-  readonly instances: Program[] = [];
-  /** The instances that get orders, with the orders that each has not answered yet. */
-  readonly serving = new Map<number, Set<Promise<void>>>();
-  /** The number of each acknowledged order. */
-  readonly numbers = new Map<string, number>();
-  readonly failures: string[] = [];
-  readonly folder = newFolder();
-  readonly #running = new Map<number, Program>();
-  readonly #urls = new Map<number, string>();
-  #ports: readonly number[] = [];
-  #items = 0;
+function edited(code: string, text: string, replacement: string): string {
+  expect(code).toContain(text);
+  return code.replace(text, replacement);
+}
 
-  async init(): Promise<void> {
-    // Peers get their numbers in the order of their names.
-    this.#ports = (await freePorts(6)).toSorted();
-    onTestFinished(() => void vi.unstubAllEnvs());
-    mkdirSync(join(this.folder, "node_modules"));
-    symlinkSync(root, join(this.folder, "node_modules/synod"));
-    copyFileSync(join(root, "examples/08-service/service.ts"), join(this.folder, "service.mts"));
-  }
-
-  get peers(): readonly string[] {
-    return [1, 2, 3].map((node) => this.#address(node, "node"));
-  }
-
-  /** The next process gets the settings of this node. */
-  configure(node: number): void {
-    vi.stubEnv("SYNOD_PEERS", this.peers.join());
-    vi.stubEnv("SYNOD_SECRET", secret);
-    vi.stubEnv("SYNOD_LISTEN", this.#address(node, "node"));
-    vi.stubEnv("SYNOD_OBSERVE", this.#address(node, "health"));
-    vi.stubEnv("SYNOD_DATA", join(this.folder, `data${node}`));
-  }
-
-  launch(node: number): Program {
-    this.configure(node);
-    const instance = new Script(join(this.folder, "service.mts"), "0");
-    this.instances.push(instance);
-    this.#running.set(node, instance);
-    return instance;
-  }
-
-  async start(node: number): Promise<void> {
-    const port = await this.launch(node).printed(/^listening .* port: (\d+) /m);
-    this.#urls.set(node, `http://127.0.0.1:${port}`);
-    await this.becomes(node, /^200/);
-    this.serving.set(node, new Set());
-  }
-
-  /** As behind a load balancer, an instance gets SIGTERM when it has answered its orders. */
-  async stop(node: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
-    const open = this.serving.get(node) ?? new Set<Promise<void>>();
-    this.serving.delete(node);
-    if (signal === "SIGTERM") await Promise.all(open);
-    expect(await this.#running.get(node)?.signal(signal)).toMatchObject({ code: signal === "SIGTERM" ? 0 : signal });
-  }
-
-  /** Waits for this answer of /readyz. */
-  async becomes(node: number, readiness: RegExp): Promise<void> {
-    await vi.waitFor(async () => {
-      const response = await fetch(`http://${this.#address(node, "health")}/readyz`);
-      expect(`${response.status} ${await response.text()}`).toMatch(readiness);
-    }, soon);
-  }
-
-  /** Keeps two orders on their way to each instance, until the work is done and 30 more orders are acknowledged. */
-  async underLoad(work: () => Promise<unknown>): Promise<void> {
-    let goal = Infinity;
-    const done = work().then(() => (goal = this.numbers.size + 30));
-    const load = vi.waitUntil(
-      () => {
-        for (const [node, open] of this.serving) {
-          if (open.size === 2) continue;
-          const order: Promise<void> = this.#order(node).finally(() => open.delete(order));
-          open.add(order);
-        }
-        return this.numbers.size >= goal;
-      },
-      { timeout: 3 * soon.timeout, interval: 10 },
-    );
-    await Promise.all([done, load]);
-    await Promise.all([...this.serving.values()].flatMap((open) => [...open]));
-  }
-
-  async #order(node: number): Promise<void> {
-    const item = `item${++this.#items}`;
-    try {
-      const response = await fetch(`${this.#urls.get(node)}/${item}`, { method: "POST" });
-      if (response.ok) this.numbers.set(item, Number(await response.text()));
-      else this.failures.push(await response.text());
-    } catch (failure) {
-      // An order at a killed instance has no answer.
-      if (this.serving.has(node)) this.failures.push(`instance ${node}: ${String(Object(failure).cause)}`);
+/** The example, but a command kills its process after its change if it finds a file that is named after it and the seat. */
+const firstCode = [
+  ["taken.add(seat);", 'taken.add(seat); dieAt("hold", seat);'],
+  ["=> taken.delete(seat)", '=> { taken.delete(seat); dieAt("release", seat); }'],
+  [
+    "export const seats",
+    `import { existsSync, rmSync } from "node:fs";
+    function dieAt(command: string, seat: string) {
+      const file = import.meta.dirname + "/" + command + "-" + seat;
+      if (!existsSync(file)) return;
+      rmSync(file);
+      process.kill(process.pid, "SIGKILL");
     }
+    export const seats`,
+  ],
+].reduce(
+  (code, [text = "", replacement = ""]) => edited(code, text, replacement),
+  readFileSync(join(root, "examples/08-service/service.ts"), "utf8"),
+);
+
+/** Adds a step at a place that the waiting runs have passed. */
+const secondCode = edited(
+  firstCode,
+  "if (!(await run.waitFor(",
+  'if (await run.changed("invoice")) await run.step("invoice", post(`invoice/${run.id}`));\nif (!(await run.waitFor(',
+);
+
+interface ProviderCall {
+  readonly node: number;
+  readonly key: unknown;
+  readonly atMs: number;
+}
+
+/** Records the calls of the steps. It declines the orders whose id says so. */
+class Provider {
+  /** By action and order, such as "charge/ada". */
+  readonly #calls = new Map<string, ProviderCall[]>();
+  /** The first of these calls takes effect, and gets no answer. */
+  readonly unanswered = new Set<string>();
+
+  async listen(port: number): Promise<void> {
+    const server = createServer(({ url = "/", headers }, response) => {
+      const [, node, action, id = ""] = url.split("/");
+      const path = `${action}/${id}`;
+      const call = { node: Number(node), key: headers["idempotency-key"], atMs: performance.now() };
+      this.#calls.set(path, [...this.calls(path), call]);
+      if (!this.unanswered.delete(path)) response.writeHead(id.startsWith("declined") ? 402 : 200).end();
+    }).listen(port, "127.0.0.1");
+    onTestFinished(() => server.close().closeAllConnections());
+    await once(server, "listening");
   }
 
-  #address(node: number, use: "node" | "health"): string {
-    return `127.0.0.1:${this.#ports[use === "node" ? node - 1 : node + 2]}`;
+  calls(path: string): readonly ProviderCall[] {
+    return this.#calls.get(path) ?? [];
+  }
+
+  /** The number of times that it has done this, as it ignores a repeated key. */
+  effects(path: string): number {
+    return new Set(this.calls(path).map(({ key }) => key)).size;
   }
 }
 
-const linesOf = (instance: Program, verb: string): string[] => instance.rest().filter((line) => line.startsWith(verb));
+class Shop {
+  readonly folder = newFolder();
+  readonly provider = new Provider();
+  /** Every process that has run the service. */
+  readonly instances: Program[] = [];
+  readonly running = new Map<number, Program>();
+  readonly #urls = new Map<number, string>();
+  #ports: readonly number[] = [];
+  #requests = 0;
 
-test("the service survives kill -9 under load", { timeout: 600_000 }, async ({ annotate }) => {
-  const service = new Deployment();
-  await service.init();
-  await Promise.all([1, 2, 3].map((node) => service.start(node)));
-  const cluster = await connect({ endpoints: service.peers, tls: keysFromSecret(secret), ...patient });
-  onTestFinished(() => cluster.close());
-  const orders = cluster.clientOf(shop);
-
-  // First the leader, and then all at once.
-  for (const nodes of [[(await cluster.status()).leader || 1], [1, 2, 3]]) {
-    await service.underLoad(async () => {
-      const goal = service.numbers.size + 30;
-      await vi.waitUntil(() => service.numbers.size >= goal, soon);
-      await Promise.all(nodes.map((node) => service.stop(node, "SIGKILL")));
-      await Promise.all(nodes.map((node) => service.start(node)));
-    });
+  async init(): Promise<void> {
+    // Peers get their numbers in the order of their names.
+    this.#ports = (await freePorts(7)).toSorted();
+    await this.provider.listen(this.#ports[6] ?? 0);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    mkdirSync(join(this.folder, "node_modules"));
+    symlinkSync(root, join(this.folder, "node_modules/synod"));
+    writeFileSync(join(this.folder, "first.mts"), firstCode);
+    writeFileSync(join(this.folder, "second.mts"), secondCode);
   }
 
-  expect(service.failures).toEqual([]);
+  get peers(): readonly string[] {
+    return nodes.map((node) => this.#address(node - 1));
+  }
 
-  const items = await orders.items(undefined, patient);
-  expect(new Set(items).size).toBe(items.length);
-  expect([...service.numbers].filter(([item, number]) => items[number - 1] !== item)).toEqual([]);
-  await expect
-    .poll(() => cluster.queue("parcels").counts(patient), soon)
-    .toEqual({ waiting: 0, delayed: 0, active: 0, dead: 0 });
-  await expect.poll(() => cluster.client().get("report", patient), soon).toBe(`${items.length} orders`);
-  await Promise.all([1, 2, 3].map((node) => service.stop(node, "SIGTERM")));
+  async start(node: number, code: "first" | "second" = "first"): Promise<void> {
+    vi.stubEnv("SYNOD_PEERS", this.peers.join());
+    vi.stubEnv("SYNOD_SECRET", secret);
+    vi.stubEnv("SYNOD_LISTEN", this.#address(node - 1));
+    vi.stubEnv("SYNOD_OBSERVE", this.#address(node + 2));
+    vi.stubEnv("SYNOD_DATA", join(this.folder, `data${node}`));
+    const instance = new Script(join(this.folder, `${code}.mts`), "0", `http://${this.#address(6)}/${node}`);
+    this.instances.push(instance);
+    this.running.set(node, instance);
+    this.#urls.set(node, `http://127.0.0.1:${await instance.printed(/^listening .* port: (\d+) /m)}`);
+    await vi.waitFor(async () => {
+      const response = await fetch(`http://${this.#address(node + 2)}/readyz`);
+      expect(`${response.status} ${await response.text()}`).toMatch(/^200/);
+    }, soon);
+  }
 
-  const ends = await Promise.all(service.instances.map(({ ended }) => ended));
-  const shipped = service.instances.flatMap((each) => linesOf(each, "shipped"));
-  expect([...service.numbers.values()].filter((number) => !shipped.includes(`shipped ${number}`))).toEqual([]);
-  // Each worker that died, and each job that was lost, explains a limited number of repeated jobs.
-  const deaths = ends.filter(({ code }) => code === "SIGKILL").length;
-  const log = ends.map(({ stderr }) => stderr).join("");
-  const losses = log.match(/JobLost/g)?.length ?? 0;
-  const repeated = shipped.length - new Set(shipped).size;
-  expect(repeated).toBeLessThanOrEqual(concurrency * (deaths + losses));
-  const sure = service.instances.flatMap((each, index) => {
-    const lines = linesOf(each, "shipped");
-    if (ends[index]?.stderr.includes("JobLost")) return [];
-    return ends[index]?.code === "SIGKILL" ? lines.slice(0, -concurrency) : lines;
-  });
-  expect(new Set(sure).size).toBe(sure.length);
-  const reports = service.instances.flatMap((each) => linesOf(each, "reported"));
-  expect(new Set(reports).size).toBe(reports.length);
-  expect(log).not.toContain("another state");
-  await annotate(
-    `${items.length} orders, ${reports.length} reports; ${repeated} jobs ran again after ${deaths} kills and ${losses} losses`,
-  );
-});
+  async stop(node: number, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
+    this.#urls.delete(node);
+    expect(await this.running.get(node)?.signal(signal)).toMatchObject({ code: signal === "SIGTERM" ? 0 : signal });
+  }
+
+  /** As a load balancer does, it repeats the request at the next instance until one answers. */
+  async post(path: string): Promise<void> {
+    await vi.waitFor(async () => {
+      const urls = [...this.#urls.values()];
+      const url = urls[this.#requests++ % urls.length];
+      if (url === undefined) throw new Error("no instance is running");
+      const response = await fetch(`${url}/${path}`, { method: "POST", headers: { connection: "close" } });
+      expect(`${response.status} ${await response.text()}`).toMatch(/^200/);
+    }, soon);
+  }
+
+  #address(index: number): string {
+    return `127.0.0.1:${this.#ports[index]}`;
+  }
+}
+
+type End = "shipped" | "refunded" | "declined";
+
+test(
+  "each order is charged under one key, and ends shipped or refunded",
+  { timeout: 600_000 },
+  async ({ annotate }) => {
+    const shop = new Shop();
+    const { provider } = shop;
+    await shop.init();
+    await Promise.all(nodes.map((node) => shop.start(node)));
+    const cluster = await connect({ endpoints: shop.peers, tls: keysFromSecret(secret), deadlineMs: soon.timeout });
+    onTestFinished(() => cluster.close());
+    const checkout = cluster.workflow("checkout");
+
+    /** How each order must end. Its id is also its seat. */
+    const orders = new Map<string, End>();
+    const order = async (end: End, name: string): Promise<string> => {
+      const id = `${end}-${name}`;
+      orders.set(id, end);
+      await shop.post(`order/${id}/${id}`);
+      return id;
+    };
+    const decide = (id: string) => shop.post(`${orders.get(id) === "shipped" ? "confirm" : "cancel"}/${id}`);
+    const buy = async (end: End, name: string) => decide(await order(end, name));
+    const reaches = (id: string, kind: string) =>
+      vi.waitUntil(async () => {
+        const run = await checkout.get(id);
+        return [...(run?.steps ?? []), ...(run?.waitsFor ?? [])].some((step) => step.kind === kind);
+      }, soon);
+
+    // Up to 20 orders a second, whatever happens to the instances.
+    let isOpen = true;
+    const load = vi.waitUntil(
+      async () => {
+        const end = (["shipped", "refunded", "shipped", "declined"] as const)[orders.size % 4] ?? "shipped";
+        await buy(end, String(orders.size));
+        return !isOpen;
+      },
+      { ...soon, timeout: 600_000 },
+    );
+
+    // The leader dies inside a command.
+    for (const command of ["hold", "release"]) {
+      writeFileSync(join(shop.folder, `${command}-refunded-${command}`), "");
+      const died = Promise.race([...shop.running].map(([node, { ended }]) => ended.then(() => node)));
+      await buy("refunded", command);
+      const node = await died;
+      await shop.stop(node, "SIGKILL");
+      await shop.start(node);
+    }
+
+    // An instance dies when its step has had its effect, and before the result is stored.
+    const takeovers: string[] = [];
+    for (const step of ["charge", "refund", "ship"]) {
+      const end = step === "refund" ? "refunded" : "shipped";
+      const path = `${step}/${end}-${step}`;
+      provider.unanswered.add(path);
+      await buy(end, step);
+      const { node } = await vi.waitUntil(() => provider.calls(path)[0], soon);
+      const { leader } = await cluster.status();
+      const killedAtMs = performance.now();
+      await shop.stop(node, "SIGKILL");
+      const [again] = await Promise.all([vi.waitUntil(() => provider.calls(path)[1], soon), shop.start(node)]);
+      const takeoverMs = Math.round(again.atMs - killedAtMs);
+      takeovers.push(`${step} ${takeoverMs} ms (${node === leader ? "leader" : "follower"})`);
+      // The goal is 5 s. This leaves room for a busy machine, and is less than the timeout of the step.
+      expect(takeoverMs).toBeLessThan(25_000);
+    }
+
+    // All die while one run waits for its signal, and another one sleeps.
+    const [waiting, sleeping] = [await order("shipped", "waiting"), await order("shipped", "sleeping")];
+    await Promise.all([reaches(waiting, "signal"), decide(sleeping)]);
+    await reaches(sleeping, "sleep");
+    await Promise.all(nodes.map((node) => shop.stop(node, "SIGKILL")));
+    await Promise.all(nodes.map((node) => shop.start(node)));
+
+    for (const node of nodes) {
+      await shop.stop(node, "SIGTERM");
+      await shop.start(node, "second");
+    }
+    await Promise.all([decide(waiting), buy("shipped", "late")]);
+    isOpen = false;
+    await load;
+
+    const ended = { running: 0, waiting: 0, paused: 0, completed: orders.size, failed: 0, cancelled: 0 };
+    await expect.poll(() => checkout.counts(), soon).toEqual(ended);
+    for (const [id, end] of orders) {
+      const [charge, ship, refund] = ["charge", "ship", "refund"].map((step) => provider.effects(`${step}/${id}`));
+      const expected = { id, end, charge: 1, ship: Number(end === "shipped"), refund: Number(end === "refunded") };
+      expect({ id, end: (await checkout.get(id))?.result, charge, ship, refund }).toEqual(expected);
+    }
+    const sold = [...orders].filter(([, end]) => end === "shipped").map(([id]) => id);
+    expect((await cluster.clientOf(seats).taken()).toSorted()).toEqual(sold.toSorted());
+    // The run that has waited through the kills and the deploy kept its stored charge, and its old way.
+    expect(provider.calls(`charge/${waiting}`)).toHaveLength(1);
+    expect([waiting, "shipped-late"].map((id) => provider.effects(`invoice/${id}`))).toEqual([0, 1]);
+
+    await Promise.all(nodes.map((node) => shop.stop(node, "SIGTERM")));
+    const log = (await Promise.all(shop.instances.map((instance) => instance.ended))).map(({ stderr }) => stderr);
+    expect(log.join("")).not.toContain("another state");
+    await annotate(`${orders.size} orders; a step went on after kill -9: ${takeovers.join(", ")}`);
+  },
+);
