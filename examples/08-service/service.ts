@@ -49,7 +49,7 @@ async function sell(run: Run, seat: string): Promise<string> {
 }
 
 const cluster = await joinCluster({ machines: [seats] });
-const checkout = cluster.workflow("checkout", sell, { errors: { FinalError } });
+const checkout = cluster.workflow("checkout", sell);
 
 /** /order/ID/SEAT, /confirm/ID and /cancel/ID. Any instance serves any order, and a request can be repeated. */
 async function serve(path: string): Promise<unknown> {
