@@ -69,6 +69,5 @@ const server = createServer(({ url = "/" }, response) => {
 
 process.once("SIGTERM", async () => {
   await server[Symbol.asyncDispose]();
-  await checkout.close(); // the other instances continue its runs at once
-  await cluster.close();
+  await cluster.close(); // the other instances continue its runs at once
 });
