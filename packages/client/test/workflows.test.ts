@@ -365,7 +365,7 @@ describe("a mistake", () => {
 });
 
 describe("the limits", () => {
-  test("let a journal be larger than an answer, and fail a run beyond them", async () => {
+  test("let a journal be larger than an answer", async () => {
     await using cluster = testCluster();
     const perform = async (run: Run, count: number): Promise<number> => {
       const parts = await Promise.all(Array.from({ length: count }, () => run.step("part", () => "x".repeat(250_000))));
@@ -373,14 +373,9 @@ describe("the limits", () => {
       return parts.join("").length;
     };
     const flow = cluster.workflow("flow", perform);
-    const [fitting, large] = [await flow.start(20), await flow.start(70)];
+    const { id, result } = await flow.start(20);
     await cluster.advance(1);
-    expect([await fitting.result(), (await flow.get(fitting.id))?.steps.length]).toEqual([5_000_000, 21]);
-    await expect(large.result()).rejects.toThrow("more than 16777216 bytes");
-    const long = cluster.workflow("long", (run) =>
-      Promise.all(Array.from({ length: 10_001 }, () => run.waitFor("go"))),
-    );
-    await expect((await long.start()).result()).rejects.toThrow("more than 10000 steps");
+    expect([await result(), (await flow.get(id))?.steps.length]).toEqual([5_000_000, 21]);
   });
 
   test("of the quota refuse starts and signals, while runs still end and make room", async () => {

@@ -1,4 +1,5 @@
 import type { Run } from "@synod/client";
+import { testCluster } from "@synod/client/testing";
 import { expect, test } from "vitest";
 import { Cluster } from "../src/index.ts";
 import { newFolder } from "./folders.ts";
@@ -47,4 +48,14 @@ test("a cluster that closes gives its runs back", async () => {
   expect((await begun.promise).aborted).toBe(true);
   await using cluster = await Cluster.start(options);
   expect(await cluster.queue("synod/workflows/flow").counts()).toMatchObject({ waiting: 1, active: 0 });
+});
+
+test("a run fails at the limits of its steps and bytes", async () => {
+  await using cluster = testCluster();
+  const large = cluster.workflow("large", async (run) => {
+    for (;;) await run.step("part", () => "x".repeat(250_000));
+  });
+  await expect((await large.start()).result()).rejects.toThrow("more than 16777216 bytes");
+  const long = cluster.workflow("long", (run) => Promise.all(Array.from({ length: 10_001 }, () => run.waitFor("go"))));
+  await expect((await long.start()).result()).rejects.toThrow("more than 10000 steps");
 });

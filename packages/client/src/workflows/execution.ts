@@ -6,6 +6,7 @@
 import {
   CallAborted,
   decodeData,
+  decodeEntry,
   makesRoom,
   messageOf,
   sizeOfStep,
@@ -53,11 +54,14 @@ export class Execution {
     this.#lost = lost;
     this.#run = run;
     this.#revision = run.revision;
-    this.#replay = new Replay(run, {
-      errors: definition.errors,
-      soon: link.soon,
-      interrupt: () => this.#changed.end(),
-    });
+    this.#replay = new Replay(
+      { journal: run.journal.map(decodeEntry), open: run.open },
+      {
+        errors: definition.errors,
+        soon: link.soon,
+        interrupt: () => this.#changed.end(),
+      },
+    );
   }
 
   /** The machine may have news for this run. */

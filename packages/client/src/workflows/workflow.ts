@@ -1,6 +1,7 @@
 /** A workflow as programs use it. */
 import {
   decodeData,
+  decodeEntry,
   defaultKeepMs,
   encodeSignal,
   encodeValue,
@@ -147,7 +148,7 @@ export class Workflow<
     // `start` and the function have stored these types.
     const input = decodeData(run.input) as Input;
     const result = state === "completed" && outcome !== undefined ? (valueOf(outcome) as Result) : undefined;
-    const [steps, waitsFor] = [run.journal.map(statusOf), run.open.map(statusOf)];
+    const [steps, waitsFor] = [run.journal.map(decodeEntry).map(statusOf), run.open.map(statusOf)];
     return { id, state, startedAt, endedAt, error, input, result, steps, waitsFor };
   }
 
@@ -209,7 +210,7 @@ export class Workflow<
 }
 
 function statusOf(step: Partial<JournalEntry & OpenStep> & Omit<OpenStep, "until">): StepStatus {
-  const { key, failures, lastError, error = lastError, startedAt, endedAt, until } = step;
+  const { key, failures = 0, lastError, error = lastError, startedAt, endedAt, until } = step;
   const { kind, name } = partsOfKey(key);
   const isInBackoff = kind === "step" && until !== undefined;
   return { kind, name, attempts: failures + (isInBackoff ? 0 : 1), error, startedAt, endedAt, until };

@@ -33,10 +33,10 @@ export interface OpenStep {
   readonly key: string;
   readonly startedAt: number;
   /** The number of failed attempts, and why the last one has failed. */
-  failures: number;
-  lastError: string | undefined;
+  failures?: number | undefined;
+  lastError?: string | undefined;
   /** When its sleep, timeout or backoff ends. */
-  until: number | undefined;
+  until?: number | undefined;
 }
 
 export interface JournalEntry extends StepOutcome, Omit<OpenStep, "until"> {
@@ -108,7 +108,19 @@ export function partsOfKey(key: string): { readonly kind: StepKind; readonly nam
   return { kind: kind as StepKind, name: name.join(" "), count: Number(count) };
 }
 
-/** At least the bytes that a step takes in a report or an answer. */
+/** An entry never changes, and as a string it takes a third of the memory. JSON has no line break, so the value can follow one. */
+export function encodeEntry({ key, startedAt, endedAt, failures, lastError, error, value }: JournalEntry): string {
+  const failed = lastError === undefined && error === undefined ? undefined : { failures, lastError, error };
+  return `${JSON.stringify([key, startedAt, endedAt - startedAt, failed])}\n${value}`;
+}
+
+export function decodeEntry(entry: string): JournalEntry {
+  const end = entry.indexOf("\n");
+  const [key, startedAt, durationMs, failed] = JSON.parse(entry.slice(0, end));
+  return { key, startedAt, endedAt: startedAt + durationMs, value: entry.slice(end + 1), ...failed };
+}
+
+/** About the bytes that a step takes in a report or an answer. */
 export function sizeOfStep(key: string, value = ""): number {
   return 3 * key.length + value.length + jobLimits.errorLength;
 }

@@ -1,6 +1,6 @@
 /** The queries for runs. Each answer is a page, whatever the size of a run or the number of runs. */
 import { requireWhole } from "../jobs/limits.ts";
-import { sizeOfStep, type Arrival, type JournalEntry, type OpenStep, type RunName, type RunState } from "./journal.ts";
+import { sizeOfStep, type Arrival, type OpenStep, type RunName, type RunState } from "./journal.ts";
 import { workflowLimits } from "./limits.ts";
 import type { StoredRun, StoredWorkflow, Workflows } from "./run-state.ts";
 
@@ -16,7 +16,8 @@ export interface RunSummary {
 
 export interface RunPage
   extends RunSummary, Readonly<Pick<StoredRun, "token" | "job" | "revision" | "input" | "outcome">> {
-  readonly journal: readonly JournalEntry[];
+  /** See `decodeEntry`. */
+  readonly journal: readonly string[];
   readonly open: readonly OpenStep[];
   /** Only the last page has them. */
   readonly arrivals: readonly Arrival[];
@@ -36,14 +37,14 @@ export function read(all: Workflows, { workflow, id, from }: RunName & { readonl
   requireWhole("from", from, 0);
   const run = all.get(workflow)?.runs.get(id);
   if (run === undefined) return undefined;
-  const [journal, open, steps] = [[] as JournalEntry[], [] as OpenStep[], [...run.open.values()]];
+  const [journal, open, steps] = [[] as string[], [] as OpenStep[], [...(run.open?.values() ?? [])]];
   const end = run.journal.length + steps.length;
   let position = from;
   for (let sizeBytes = 0; position < end && sizeBytes < workflowLimits.pageBytes; position++) {
     const [entry, step] = [run.journal[position], steps[position - run.journal.length]];
     if (entry !== undefined) journal.push(entry);
     else if (step !== undefined) open.push(shown(step));
-    sizeBytes += sizeOfStep((entry ?? step)?.key ?? "", entry?.value);
+    sizeBytes += sizeOfStep(step?.key ?? "", entry);
   }
   const { token, job, revision, input, outcome } = run;
   const [next, arrivals] = position < end ? [position, []] : [undefined, arrivalsOf(run)];
@@ -54,8 +55,8 @@ export function read(all: Workflows, { workflow, id, from }: RunName & { readonl
 export function arrivalsOf({ arrived, open }: StoredRun): Arrival[] {
   const arrivals: Arrival[] = [];
   let sizeBytes = 0;
-  for (const key of arrived) {
-    const outcome = open.get(key)?.outcome;
+  for (const key of arrived ?? []) {
+    const outcome = open?.get(key)?.outcome;
     arrivals.push({ key, outcome });
     sizeBytes += sizeOfStep(key, outcome?.value);
     if (sizeBytes >= workflowLimits.pageBytes) break;

@@ -4,7 +4,7 @@ import { decodeData } from "../jobs/job-data.ts";
 import { jobLimits, requireText, requireWhole } from "../jobs/limits.ts";
 import { runQueueOf } from "../jobs/queue-state.ts";
 import { queues } from "../jobs/queues.ts";
-import { failureOf, partsOfKey } from "./journal.ts";
+import { encodeEntry, failureOf, partsOfKey } from "./journal.ts";
 import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "./journal.ts";
 import { encodeValue, workflowLimits } from "./limits.ts";
 import { arrivalsOf } from "./reads.ts";
@@ -90,25 +90,15 @@ function apply(life: Life, event: StepEvent): void {
 
 function open({ run, context }: Life, key: string): StoredStep {
   requireText("step", key, 2 * jobLimits.nameLength);
-  if (run.open.has(key)) throw new RangeError(`the run ${run.id} has asked twice for ${key}`);
-  const step: StoredStep = {
-    key,
-    startedAt: context.now,
-    failures: 0,
-    lastError: undefined,
-    until: undefined,
-    timer: 0,
-    outcome: undefined,
-    revision: run.revision,
-    child: undefined,
-  };
-  run.open.set(key, step);
+  if (run.open?.has(key) === true) throw new RangeError(`the run ${run.id} has asked twice for ${key}`);
+  const step: StoredStep = { key, startedAt: context.now, revision: run.revision };
+  (run.open ??= new Map()).set(key, step);
   return step;
 }
 
 /** An attempt begins. The step is open already after a backoff or a takeover. */
 function begin(life: Life, key: string): void {
-  if (life.run.open.has(key)) life.run.arrived.delete(key);
+  if (life.run.open?.has(key) === true) life.acknowledge(key);
   else open(life, key);
 }
 
@@ -125,8 +115,9 @@ export function outcomeWhenDue(key: string): StepOutcome | undefined {
 
 function awaitSignal(life: Life, { key, timeoutMs }: EventOf<"signal">): void {
   const [{ run }, step, { name }] = [life, open(life, key), partsOfKey(key)];
-  const index = run.signals.findIndex((each) => each.name === name);
-  const [early] = index === -1 ? [] : run.signals.splice(index, 1);
+  const { signals = [] } = run;
+  const index = signals.findIndex((each) => each.name === name);
+  const [early] = index === -1 ? [] : signals.splice(index, 1);
   if (early !== undefined) {
     run.sizeBytes -= early.value.length;
     life.arrive(key, { value: early.value });
@@ -149,14 +140,15 @@ function startChild(life: Life, { key, id, input }: EventOf<"child">): void {
   }
   const { run: child } = known ?? Life.start(all, name, input, context);
   if (known === undefined) step.child = id;
-  if (child.outcome === undefined) child.parents.push({ ...life.name, token: life.run.token, key });
+  if (child.outcome === undefined) (child.parents ??= []).push({ ...life.name, token: life.run.token, key });
   else life.arrive(key, { ...child.outcome });
 }
 
 function backOff(life: Life, { key, error, backoffMs }: EventOf<"backoff">): void {
   const step = openStep(life, key);
-  const doubled = Math.min(backoffMs * 2 ** Math.min(step.failures, 32), Math.max(backoffMs, jobLimits.backoffMs));
-  step.failures += 1;
+  const { failures = 0 } = step;
+  const doubled = Math.min(backoffMs * 2 ** Math.min(failures, 32), Math.max(backoffMs, jobLimits.backoffMs));
+  step.failures = failures + 1;
   step.lastError = String(error).slice(0, jobLimits.errorLength);
   setTimer(life, step, Math.floor(doubled * (1 + life.context.random() / 2)));
 }
@@ -165,23 +157,23 @@ function settle(life: Life, key: string, given: StepOutcome | undefined): void {
   const { run, context } = life;
   const { startedAt, failures, lastError, outcome = given } = openStep(life, key);
   const { value, error } = checked(outcome);
-  run.open.delete(key);
-  if (given === undefined) run.arrived.delete(key);
+  run.open?.delete(key);
+  if (given === undefined) life.acknowledge(key);
   else run.sizeBytes += value.length;
-  run.journal.push({ key, value, error, startedAt, endedAt: context.now, failures, lastError });
+  run.journal.push(encodeEntry({ key, value, error, startedAt, endedAt: context.now, failures, lastError }));
 }
 
 function giveUp(life: Life, ending: Ending): void {
   if (ending.type === "pause") life.pause(String(ending.error).slice(0, jobLimits.errorLength));
   else if (ending.type === "end") {
-    life.run.failedStep = ending.failedStep;
+    if (ending.failedStep !== undefined) life.run.failedStep = ending.failedStep;
     life.end(ending.outcome.error === undefined ? "completed" : "failed", checked(ending.outcome));
-  } else if (life.run.arrived.size === 0) life.wait();
+  } else if (life.run.arrived === undefined) life.wait();
 }
 
 function failIfTooLarge(life: Life): void {
   const { journal, open: steps, sizeBytes, id } = life.run;
-  const isTooLong = journal.length + steps.size > workflowLimits.steps;
+  const isTooLong = journal.length + (steps?.size ?? 0) > workflowLimits.steps;
   if (!isTooLong && sizeBytes <= workflowLimits.runBytes) return;
   const limit = isTooLong ? `${workflowLimits.steps} steps` : `${workflowLimits.runBytes} bytes of results`;
   const advice = "divide its work among other runs, which it can start with run.start";
@@ -189,7 +181,7 @@ function failIfTooLarge(life: Life): void {
 }
 
 function openStep({ run }: Life, key: string): StoredStep {
-  const step = run.open.get(key);
+  const step = run.open?.get(key);
   if (step === undefined) throw new RangeError(`the run ${run.id} has not asked for ${key}`);
   return step;
 }
@@ -198,5 +190,6 @@ function checked(outcome: StepOutcome | undefined): StepOutcome {
   if (typeof outcome?.value !== "string" || outcome.value.length > workflowLimits.valueBytes) {
     throw new TypeError("outcome: expected an encoded value");
   }
-  return { value: outcome.value, error: outcome.error?.slice(0, jobLimits.errorLength) };
+  const { value, error } = outcome;
+  return error === undefined ? { value } : { value, error: error.slice(0, jobLimits.errorLength) };
 }

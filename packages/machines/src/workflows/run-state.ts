@@ -11,19 +11,20 @@ import { jobLimits, QueueFull, requireText } from "../jobs/limits.ts";
 import { defaultJobSettings, newJob } from "../jobs/new-job.ts";
 import { runQueueOf } from "../jobs/queue-state.ts";
 import { queues } from "../jobs/queues.ts";
-import type { FailedStep, JournalEntry, OpenStep, RunName, RunState, StepOutcome } from "./journal.ts";
+import type { FailedStep, OpenStep, RunName, RunState, StepOutcome } from "./journal.ts";
 import { defaultKeepMs, workflowLimits } from "./limits.ts";
 
 export interface StoredStep extends OpenStep {
-  timer: number;
+  timer?: number | undefined;
   /** It has arrived, and is not in the journal yet. */
-  outcome: StepOutcome | undefined;
+  outcome?: StepOutcome | undefined;
   /** The revision of the run that has opened it. */
   readonly revision: number;
   /** The id of the child that it has started. */
-  child: string | undefined;
+  child?: string;
 }
 
+/** Most runs sleep or have ended, so what only some need is optional. */
 export interface StoredRun {
   readonly id: string;
   /** Tells it from other runs that had this id. The ids of its jobs and children begin with it. */
@@ -31,7 +32,7 @@ export interface StoredRun {
   readonly group: number;
   readonly input: string;
   readonly startedAt: number;
-  endedAt: number | undefined;
+  endedAt?: number | undefined;
   state: RunState;
   /** The id of its job, or empty. */
   job: string;
@@ -39,21 +40,22 @@ export interface StoredRun {
   /** The hold on that job under which it has last made progress; 0 before the first report. */
   hold: number;
   revision: number;
-  readonly journal: JournalEntry[];
-  readonly open: Map<string, StoredStep>;
+  /** See `encodeEntry`. */
+  readonly journal: string[];
+  open: Map<string, StoredStep> | undefined;
   /** The open steps that have news, beginning with the oldest. */
-  readonly arrived: Set<string>;
-  readonly signals: { readonly name: string; readonly value: string }[];
+  arrived?: Set<string> | undefined;
+  signals?: { readonly name: string; readonly value: string }[] | undefined;
   /** The steps of other runs that wait for its outcome. */
-  parents: (RunName & { readonly token: string; readonly key: string })[];
+  parents?: (RunName & { readonly token: string; readonly key: string })[] | undefined;
   sizeBytes: number;
-  outcome: StepOutcome | undefined;
-  failedStep: FailedStep | undefined;
+  outcome?: StepOutcome | undefined;
+  failedStep?: FailedStep | undefined;
   /** Why it is paused, and how often that has happened since an instance has started. */
-  pause: string | undefined;
-  pauses: number;
+  pause?: string | undefined;
+  pauses?: number;
   /** Resumes or forgets it. */
-  timer: number;
+  timer?: number | undefined;
 }
 
 export interface StoredWorkflow {
@@ -137,23 +139,14 @@ export class Life {
       group: Math.floor(workflow.started++ / groupSize),
       input,
       startedAt: context.now,
-      endedAt: undefined,
       state: "running",
       job: "",
       jobs: 0,
       hold: 0,
       revision: 0,
       journal: [],
-      open: new Map(),
-      arrived: new Set(),
-      signals: [],
-      parents: [],
+      open: undefined,
       sizeBytes: 0,
-      outcome: undefined,
-      failedStep: undefined,
-      pause: undefined,
-      pauses: 0,
-      timer: 0,
     };
     workflow.runs.set(run.id, run);
     const life = new Life(all, workflow, run, context);
@@ -170,7 +163,7 @@ export class Life {
     if (this.run.state === state) return;
     this.#unlist();
     this.run.state = state;
-    this.run.pause = undefined;
+    if (this.run.pause !== undefined) this.run.pause = undefined;
     this.#list();
   }
 
@@ -179,7 +172,7 @@ export class Life {
     const { run } = this;
     if (run.job !== "" || run.outcome !== undefined) return;
     if (run.state !== "paused") this.enter("running");
-    this.#setTimer(0);
+    this.#setTimer(undefined);
     try {
       this.#addJob([run.id]);
     } catch (failure) {
@@ -197,8 +190,9 @@ export class Life {
   pause(error: string): void {
     const { run } = this;
     this.enter("paused");
-    [run.job, run.pause] = ["", error];
-    const delayMs = Math.min(resumeMs * 2 ** run.pauses++, jobLimits.durationMs);
+    const { pauses = 0 } = run;
+    [run.job, run.pause, run.pauses] = ["", error, pauses + 1];
+    const delayMs = Math.min(resumeMs * 2 ** pauses, jobLimits.durationMs);
     this.#setTimer(this.context.after(delayMs).resume(this.name));
   }
 
@@ -209,12 +203,12 @@ export class Life {
     [run.job, run.outcome, run.endedAt] = ["", outcome, context.now];
     this.#setTimer(context.after(this.workflow.keepMs).forget(this.name));
     if (state !== "failed") this.#closeSteps();
-    if (run.parents.length === 0) return;
+    if (run.parents === undefined) return;
     for (const name of run.parents) {
       const parent = Life.of(this.all, name, context);
       if (parent?.run.token === name.token) parent.notify(name.key, { ...outcome });
     }
-    run.parents = [];
+    run.parents = undefined;
   }
 
   forget(): void {
@@ -225,17 +219,23 @@ export class Life {
 
   /** Stores the news of an open step, for the next answer to the run's instance. */
   arrive(key: string, outcome: StepOutcome | undefined): void {
-    const step = this.run.open.get(key);
+    const step = this.run.open?.get(key);
     if (step === undefined || step.outcome !== undefined) return;
-    if (step.timer !== 0) this.context.cancel(step.timer);
-    [step.timer, step.until, step.outcome] = [0, undefined, outcome];
+    if (step.timer !== undefined) this.context.cancel(step.timer);
+    [step.timer, step.until, step.outcome] = [undefined, undefined, outcome];
     this.run.sizeBytes += outcome?.value.length ?? 0;
-    this.run.arrived.add(key);
+    (this.run.arrived ??= new Set()).add(key);
+  }
+
+  /** The instance has acted on the news of a step. */
+  acknowledge(key: string): void {
+    const { arrived } = this.run;
+    if (arrived?.delete(key) === true && arrived.size === 0) this.run.arrived = undefined;
   }
 
   /** The same for news that no report of the run has caused. */
   notify(key: string, outcome: StepOutcome | undefined): void {
-    if (!this.run.open.has(key)) return;
+    if (this.run.open?.has(key) !== true) return;
     this.arrive(key, outcome);
     if (this.run.job !== "") this.alert();
     else if (this.run.state === "waiting") this.resume();
@@ -256,16 +256,14 @@ export class Life {
   }
 
   #closeSteps(): void {
-    const { open, arrived, signals } = this.run;
-    if (signals.length > 0) signals.length = 0;
-    if (open.size === 0) return;
-    for (const { timer } of open.values()) this.context.cancel(timer);
-    open.clear();
-    arrived.clear();
+    const { run } = this;
+    for (const { timer } of run.open?.values() ?? []) if (timer !== undefined) this.context.cancel(timer);
+    for (const field of ["open", "arrived", "signals"] as const) if (run[field] !== undefined) run[field] = undefined;
   }
 
-  #setTimer(timer: number): void {
-    if (this.run.timer !== 0) this.context.cancel(this.run.timer);
+  #setTimer(timer: number | undefined): void {
+    if (this.run.timer === timer) return;
+    if (this.run.timer !== undefined) this.context.cancel(this.run.timer);
     this.run.timer = timer;
   }
 

@@ -5,7 +5,7 @@ import { requireText, requireWhole } from "../jobs/limits.ts";
 import { runQueueOf } from "../jobs/queue-state.ts";
 import { queues } from "../jobs/queues.ts";
 import { notFound, RunCancelled } from "./errors.ts";
-import { failureOf, partsOfKey, type RunName, type StepOutcome } from "./journal.ts";
+import { decodeEntry, failureOf, partsOfKey, type RunName, type StepOutcome } from "./journal.ts";
 import { workflowLimits } from "./limits.ts";
 import { list, read, runsFrom } from "./reads.ts";
 import { advance, finish, outcomeWhenDue, pauseAborted } from "./reports.ts";
@@ -71,11 +71,14 @@ function signal(
   if (run.outcome !== undefined) return false;
   const step = receiverOf(run, name);
   if (step !== undefined) life.notify(step.key, { value });
-  else if (run.signals.length >= workflowLimits.signals || run.sizeBytes + value.length > workflowLimits.runBytes) {
+  else if (
+    (run.signals?.length ?? 0) >= workflowLimits.signals ||
+    run.sizeBytes + value.length > workflowLimits.runBytes
+  ) {
     const limits = `${workflowLimits.signals} signals that it has not taken, and ${workflowLimits.runBytes} bytes`;
     throw new RangeError(`the run ${run.id} is full: it may have ${limits}; send the signal when it has taken others`);
   } else {
-    run.signals.push({ name, value });
+    (run.signals ??= []).push({ name, value });
     run.sizeBytes += value.length;
   }
   return true;
@@ -84,7 +87,7 @@ function signal(
 /** The latest wait gets a signal, because earlier ones may have lost a race. Those that began together get them in turn. */
 function receiverOf({ open }: StoredRun, signalName: string): StoredStep | undefined {
   let latest: StoredStep | undefined;
-  for (const step of open.values()) {
+  for (const step of open?.values() ?? []) {
     const { kind, name } = partsOfKey(step.key);
     const isWaiting = kind === "signal" && name === signalName && step.outcome === undefined;
     if (isWaiting && step.revision > (latest?.revision ?? 0)) latest = step;
@@ -97,7 +100,7 @@ function cancel(all: Workflows, name: RunName, context: WorkflowContext): boolea
   const life = Life.of(all, name, context);
   if (life === undefined || life.run.outcome !== undefined) return false;
   const { job, open } = life.run;
-  for (const { key, child, outcome } of open.values()) {
+  for (const { key, child, outcome } of open?.values() ?? []) {
     if (child !== undefined && outcome === undefined)
       context.after(0).cancel({ workflow: partsOfKey(key).name, id: child });
   }
@@ -121,8 +124,9 @@ function retry(all: Workflows, name: RunName, context: WorkflowContext): boolean
         "which may have undone earlier ones; start a new run",
     );
   }
-  const index = run.journal.findLastIndex((entry) => entry.key === key);
-  if (index !== -1) run.sizeBytes -= run.journal.splice(index, 1)[0]?.value.length ?? 0;
+  const index = run.journal.findLastIndex((entry) => decodeEntry(entry).key === key);
+  for (const entry of index === -1 ? [] : run.journal.splice(index, 1))
+    run.sizeBytes -= decodeEntry(entry).value.length;
   [run.outcome, run.failedStep, run.endedAt] = [undefined, undefined, undefined];
   life.resume();
   return true;
