@@ -12,8 +12,10 @@ export {
   queueOf,
   removeMachine,
   scheduleOf,
+  workflowEngineLayer,
   type EffectsOf,
   type QueueEffects,
+  type WorkflowEngineOptions,
 } from "@synod/client/effect";
 
 /** Plain messages through the member of a node, for Effect programs: `yield* Multicast`. */
