@@ -12,6 +12,7 @@ import { writeFigures } from "./page.ts";
 import { placementsBeside } from "./placements.ts";
 import { allProtocols, multicast } from "./protocols.ts";
 import { showProgress } from "./series.ts";
+import { workflows } from "./workflows.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -23,6 +24,7 @@ const sections: Readonly<Record<string, () => Promise<readonly string[]>>> = {
   "own-client": ownClient,
   placements: () => placementsBeside(values["all-libraries"] === true),
   machines,
+  workflows,
   protocols: allProtocols,
   multicast,
   backups,

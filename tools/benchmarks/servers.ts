@@ -15,6 +15,9 @@ export type Store = (typeof stores)[number];
 
 export interface Servers {
   readonly endpoints: readonly string[];
+  readonly pids: readonly number[];
+  /** The folder with the settings of a client of Synod. */
+  readonly client: string;
   /** The processor time of all three. */
   readonly seconds: () => number;
   /** The resident memory of the largest. */
@@ -37,6 +40,8 @@ export async function withServers<Result>(store: Store, use: (servers: Servers) 
     for (const endpoint of endpoints) await untilHealthy(endpoint);
     return await use({
       endpoints,
+      pids: servers.flatMap(({ pid }) => pid ?? []),
+      client: join(folder, "nodes", "client"),
       seconds: () => serverSeconds({ servers }) ?? NaN,
       megabytes: () => Math.max(...servers.map(megabytesOf)),
       load: async (words) => {

@@ -24,6 +24,7 @@ describe("bench", () => {
 
   test.each([
     { operation: "get", ignored: [], notices: [] },
+    { operation: "workflow", ignored: ["--keys", "9"], notices: ["--keys has no effect with --operation workflow"] },
     {
       operation: "command",
       ignored: ["--payload", "100000", "--keys", "9", "--kills", "1"],

@@ -57,7 +57,7 @@ export const benchCommand = Command.make(
     ),
     operation: Flag.Literals("operation", operations).pipe(
       Flag.withDescription(
-        "What the clients do: put (the default), get, stale-get (a get up to a second old), mixed (nine gets for each put), command (a transfer between two accounts of a defineMachine), or send (messages to all members of derecho)",
+        "What the clients do: put (the default), get, stale-get (a get up to a second old), mixed (nine gets for each put), command (a transfer between two accounts of a defineMachine), workflow (a run of three empty steps), or send (messages to all members of derecho)",
       ),
       Flag.withDefault("put"),
     ),
@@ -128,8 +128,10 @@ export const benchCommand = Command.make(
           `${flags.protocol} has no key-value store, which --operation and --keys need; use a protocol such as multi`,
         );
       }
-      if (operation === "command" && !runsMachines)
-        return yield* refuse(`${flags.protocol} runs no machines, which --operation command needs; use multi or cheap`);
+      if ((operation === "command" || operation === "workflow") && !runsMachines)
+        return yield* refuse(
+          `${flags.protocol} runs no machines, which --operation ${operation} needs; use multi or cheap`,
+        );
       const isApart = isNetworked || isEtcd;
       if (isApart && (flags.protocol !== "multi" || Option.getOrElse(flags.nodes, () => 3) !== 3)) {
         const flag = isEtcd ? "--etcd" : "--networked";
@@ -141,6 +143,7 @@ export const benchCommand = Command.make(
         networked: isNetworked,
         commands: Option.isSome(commands),
         "operation command": isTransfer,
+        "operation workflow": operation === "workflow",
         operation: operation !== "put",
         quorums: Option.isSome(flags.quorums),
         recovery: Option.isSome(flags.recovery),

@@ -8,6 +8,7 @@ const unusedWith = {
   networked: [...ofCluster, ...ofLoad, "clients"],
   commands: ["volatile"],
   "operation command": ["payload"],
+  "operation workflow": ["keys"],
 } as const;
 
 type Measurement = keyof typeof unusedWith;
@@ -18,7 +19,9 @@ export type Given = Readonly<Record<Measurement | (typeof unusedWith)[Measuremen
 /** Returns a warning for each given flag that has no effect. */
 export function ignoredFlags(given: Given): readonly string[] {
   const apart = (["etcd", "networked"] as const).find((name) => given[name]);
-  const chosen = apart ? [apart] : (["commands", "operation command"] as const).filter((name) => given[name]);
+  const chosen = apart
+    ? [apart]
+    : (["commands", "operation command", "operation workflow"] as const).filter((name) => given[name]);
   const warnings = chosen.flatMap((name) =>
     unusedWith[name].filter((flag) => given[flag]).map((flag) => `--${flag} has no effect with --${name}`),
   );

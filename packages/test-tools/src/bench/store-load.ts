@@ -1,4 +1,4 @@
-/** Creates the load for a key-value store or a machine beside it. */
+/** Creates the load for a key-value store or the machines and workflows beside it. */
 import type { KeyValueClient } from "@synod/client";
 import type { Cluster } from "@synod/cluster";
 import { patient, type Ask, type Asking, type ClusterWork, type Operation } from "./asking.ts";
@@ -7,6 +7,7 @@ import { bank } from "./bank.ts";
 export function askingStore(cluster: Cluster, work: ClusterWork, value: string): Asking {
   const { clients, operation, keys: keyCount, senders } = work;
   if (operation === "command") return transferring(cluster, keyCount);
+  if (operation === "workflow") return running(cluster, clients, value);
   if (operation === "send") return sending(cluster, value, senders);
   const client = cluster.client();
   const keys = Array.from({ length: keyCount ?? clients }, (_, number) => `key-${number}`);
@@ -35,6 +36,20 @@ function transferring(cluster: Cluster, accounts = 10_000): Asking {
   };
 }
 
+/** Each command is a run of three empty steps, from its start to its result. */
+function running(cluster: Cluster, clients: number, input: string): Asking {
+  const workflow = cluster.workflow(
+    "bench",
+    async (run, _: string) => {
+      for (const name of ["one", "two", "three"]) await run.step(name, () => undefined);
+    },
+    // Ended runs would fill the quota in a long measurement.
+    { concurrency: Math.min(clients, 10_000), keepMs: 30_000 },
+  );
+  const ask = async (): Promise<void> => (await workflow.start(input, patient)).result();
+  return { ready: ask, ask };
+}
+
 /** Each client sends through one of the members, and gets its answer when all members have its message. */
 function sending(cluster: Cluster, message: string, senders?: number): Asking {
   const members = cluster.options.plan.access.nodes.slice(0, senders).map((node) => cluster.multicast(node));
@@ -48,7 +63,7 @@ const mixedReads = 9;
 
 function asks(
   client: KeyValueClient,
-  operation: Exclude<Operation, "command" | "send">,
+  operation: Exclude<Operation, "command" | "workflow" | "send">,
   keys: readonly string[],
   put: Ask,
 ): Ask {

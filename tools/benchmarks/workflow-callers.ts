@@ -1,0 +1,91 @@
+/** A service that defines a workflow of three empty steps, starts its runs and awaits them. It prints its figures as JSON. */
+import { connect } from "@synod/client";
+import { loadClientConfigPromise } from "@synod/node";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import { median } from "./series.ts";
+
+/** With the processes of its servers. */
+export type Target = { readonly pids: readonly number[] } & (
+  | { readonly system: "Synod"; readonly client: string }
+  | { readonly system: "DBOS"; readonly folder: string; readonly url: string }
+);
+
+export interface Figures {
+  readonly runsPerCoreSecond: number;
+  readonly aloneMs: number;
+}
+
+interface Service {
+  readonly runOnce: () => Promise<unknown>;
+  readonly close: () => Promise<void>;
+}
+
+const callers = 256;
+const steps = ["one", "two", "three"];
+const empty = async (): Promise<void> => undefined;
+
+async function inSynod(client: string): Promise<Service> {
+  const cluster = await connect(await loadClientConfigPromise({ file: join(client, "synod.yaml") }));
+  const workflow = cluster.workflow(
+    "bench",
+    async (run) => {
+      for (const name of steps) await run.step(name, empty);
+    },
+    { concurrency: callers },
+  );
+  return { runOnce: async () => (await workflow.start()).result(), close: () => cluster.close() };
+}
+
+/** Without OTLP and a key for its Conductor, DBOS contacts only Postgres. This version has no admin server. */
+async function inDbos(folder: string, url: string): Promise<Service> {
+  const { DBOS } = createRequire(join(folder, "package.json"))("@dbos-inc/dbos-sdk");
+  const runOnce = DBOS.registerWorkflow(
+    async () => {
+      for (const name of steps) await DBOS.runStep(empty, { name });
+    },
+    { name: "bench" },
+  );
+  DBOS.setConfig({ name: "bench", systemDatabaseUrl: `${url}/bench`, enableOTLP: false, logLevel: "error" });
+  await DBOS.launch();
+  return { runOnce, close: () => DBOS.shutdown() };
+}
+
+/** The duration of each run, in milliseconds. */
+async function load({ runOnce }: Service, count: number, seconds: number): Promise<readonly number[]> {
+  const [durations, until] = [[] as number[], performance.now() + 1000 * seconds];
+  const call = async (): Promise<void> => {
+    for (let from = performance.now(); from < until; from = performance.now()) {
+      await runOnce();
+      durations.push(performance.now() - from);
+    }
+  };
+  await Promise.all(Array.from({ length: count }, call));
+  return durations;
+}
+
+/** The processor time of this process, of the servers, and of their child processes, whether these run or have ended. */
+function coreSeconds(pids: readonly number[]): number {
+  const { user, system } = process.cpuUsage();
+  const children = (pid: number): string[] =>
+    readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
+  // Linux counts in hundredths of a second. After the name and 11 fields come its own two times, and those of ended children.
+  const ticks = [...pids, ...pids.flatMap(children)].flatMap((pid) =>
+    readFileSync(`/proc/${pid}/stat`, "utf8")
+      .replace(/^.*\) /s, "")
+      .split(" ")
+      .slice(11, 15),
+  );
+  return (user + system) / 1e6 + ticks.reduce((sum, each) => sum + Number(each), 0) / 100;
+}
+
+const target: Target = JSON.parse(process.argv[2] ?? "");
+const service = await (target.system === "Synod" ? inSynod(target.client) : inDbos(target.folder, target.url));
+// The first seconds include the time to compile the code.
+await load(service, callers, 5);
+const before = coreSeconds(target.pids);
+const runsPerCoreSecond = (await load(service, callers, 8)).length / (coreSeconds(target.pids) - before);
+const figures: Figures = { runsPerCoreSecond, aloneMs: median(await load(service, 1, 2)) };
+await service.close();
+console.log(JSON.stringify(figures));
