@@ -6,6 +6,15 @@ import { Tally } from "./base/tally.ts";
 import type { Report, Violation } from "./base/violation.ts";
 import { WorkloadError } from "./workloads/workload.ts";
 
+/** A part of a run. It lasts until a time, until `done` returns true, or until a rule is broken. */
+export interface Stretch {
+  readonly until: number;
+  readonly done?: () => boolean;
+}
+
+/** Code that yields wherever events must run, so that its caller decides how they do. */
+export type Stretches<Result = void> = Generator<Stretch, Result, void>;
+
 export class Course {
   readonly clock = new Clock();
   readonly reached = new Tally();

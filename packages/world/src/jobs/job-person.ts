@@ -18,7 +18,7 @@ export interface JobPersonOptions extends ProcessPersonOptions {
 export abstract class JobPerson extends ProcessPerson {
   readonly #watched: JobPersonOptions["watched"];
 
-  constructor(options: JobPersonOptions) {
+  constructor(options: Omit<JobPersonOptions, "queue">) {
     super(options);
     this.#watched = options.watched;
   }

@@ -3,7 +3,7 @@
  * stable.
  */
 import { nodeOf, type Address } from "@synod/protocol";
-import type { Course } from "../course.ts";
+import type { Course, Stretches } from "../course.ts";
 import { usualPace } from "../nodes/pace.ts";
 import type { Cast, Person } from "../protocol.ts";
 
@@ -23,20 +23,21 @@ export interface Restless {
 }
 
 /** Checks progress: every client gets its answer, and all running roles agree. */
-export function comeToRest<Message, Entry extends Message, Delivery>(
+export function* comeToRest<Message, Entry extends Message, Delivery>(
   world: Restless,
   cast: Cast<Message, Entry, Delivery>,
   course: Course,
-): void {
+): Stretches {
   const { clock } = course;
   let unsettled: string | undefined;
   let next = 0;
-  course.go(clock.now + cast.progressTicks * tickMicroseconds, () => {
+  const done = (): boolean => {
     if (clock.now < next) return false;
     next = clock.now + lookedAtTicks * tickMicroseconds;
     unsettled = restless(world, cast);
     return unsettled === undefined;
-  });
+  };
+  yield { until: clock.now + cast.progressTicks * tickMicroseconds, done };
   if (unsettled === undefined) return;
   course.report("progress", `${unsettled}, ${cast.progressTicks} ticks after the last fault`);
 }
@@ -62,10 +63,10 @@ function restless<Message, Entry extends Message, Delivery>(
  * checked when a partial partition remains, because it is difficult then, and only after nothing is chosen any more,
  * because copies of clients' messages may arrive late.
  */
-export function stayAtRest<Message, Entry extends Message, Delivery>(
+export function* stayAtRest<Message, Entry extends Message, Delivery>(
   { stability, progressTicks }: Cast<Message, Entry, Delivery>,
   course: Course,
-): void {
+): Stretches {
   if (stability === undefined) return;
   const { clock } = course;
   const { ticks, mostChanges, leaderChanges, chosenThrough } = stability;
@@ -75,7 +76,7 @@ export function stayAtRest<Message, Entry extends Message, Delivery>(
   do {
     chosen = chosenThrough();
     before = leaderChanges();
-    course.go(clock.now + ticks * tickMicroseconds);
+    yield { until: clock.now + ticks * tickMicroseconds };
   } while (chosenThrough() > chosen && clock.now < end);
   const changes = leaderChanges() - before;
   if (changes > mostChanges) {

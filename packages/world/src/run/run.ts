@@ -3,7 +3,7 @@ import type { HistoryEvent } from "@synod/linearizability";
 import { checkAvailable, checkRun } from "../check/history.ts";
 import { comeToRest, stayAtRest } from "./calm.ts";
 import { microsecondsPerSecond } from "../base/clock.ts";
-import { Course } from "../course.ts";
+import { Course, type Stretches } from "../course.ts";
 import { drawAims, drawCast, drawDuration, drawMachines, drawSchedule } from "./draws.ts";
 import type { Fault, Part } from "../faults/fault.ts";
 import { planStrikes } from "../faults/strikes.ts";
@@ -44,11 +44,24 @@ export function run<Message extends { readonly kind: string }, Entry extends Mes
   protocol: SimulatedProtocol<Message, Entry, Delivery>,
   options: RunOptions,
 ): Run {
+  const course = new Course();
+  const stretches = stretchesOf(protocol, options, course);
+  for (;;) {
+    const next = stretches.next();
+    if (next.done === true) return next.value;
+    course.go(next.value.until, next.value.done);
+  }
+}
+
+export function* stretchesOf<Message extends { readonly kind: string }, Entry extends Message, Delivery>(
+  protocol: SimulatedProtocol<Message, Entry, Delivery>,
+  options: RunOptions,
+  course: Course,
+): Stretches<Run> {
   const { seed, sent, lived, only } = options;
   const randomness = new Randomness(seed);
   // The plan is the same for all variants of a seed.
   const plan = new Randomness(originalOf(seed));
-  const course = new Course();
   const { clock, reached, report } = course;
   const aims = drawAims(plan, protocol, options);
   const cast = drawCast(plan, protocol, options, course, aims);
@@ -71,12 +84,12 @@ export function run<Message extends { readonly kind: string }, Entry extends Mes
   planStrikes(schedule, { world, course, nodeAs, randomness, until: duration, only });
 
   world.begin();
-  course.go(duration);
+  yield { until: duration };
   if (course.violation === undefined) {
     world.heal();
-    comeToRest(world, cast, course);
+    yield* comeToRest(world, cast, course);
   }
-  if (course.violation === undefined && reached.get("lasting-partitions") > 0) stayAtRest(cast, course);
+  if (course.violation === undefined && reached.get("lasting-partitions") > 0) yield* stayAtRest(cast, course);
   if (course.violation === undefined) course.attempt(() => cast.finalCheck(world.history));
   if (course.violation === undefined) world.bytes.finish();
   if (course.violation === undefined && aims.isMild) checkAvailable(world.history.events, report);
