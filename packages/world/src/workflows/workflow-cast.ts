@@ -1,0 +1,51 @@
+/** Runs of Multi-Paxos whose clients define, start and await workflows. */
+import { newStore, type MachineDefinition } from "@synod/machines/internal";
+import { microsecondsPerMillisecond } from "../base/clock.ts";
+import { Aborts } from "../machines/aborts.ts";
+import { Executions } from "../machines/executions.ts";
+import { hostingCast, type HostingCast } from "../machines/hosting.ts";
+import type { Setting } from "../protocol.ts";
+import { accessOf } from "../protocols/multi/multi.ts";
+import { ledger } from "./ledger.ts";
+import { Starter } from "./starter.ts";
+import { WorkflowChecker } from "./workflow-checker.ts";
+import { WorkflowInstance, type WorkflowPersonOptions } from "./workflow-instance.ts";
+
+/** The clocks of two nodes differ by at most this. */
+const skewMs = 10;
+const startMs = Date.UTC(2030, 0, 1);
+
+/** @param machines replace the built-in ones, if a test plants a mistake in them */
+export function workflowCast(setting: Setting, machines: readonly MachineDefinition[]): HostingCast {
+  const { report } = setting;
+  const now = (): number => startMs + setting.now() / microsecondsPerMillisecond;
+  let watched: WorkflowPersonOptions["watched"] = (session) => session;
+  // Workflows cannot do without their timers.
+  const aborts = new Aborts(setting, () => false);
+  const cast = hostingCast(
+    { ...setting, machine: newStore },
+    {
+      pieceSizes: [1000],
+      abortOf: aborts.draw,
+      clocks: { of: (node) => now() + ((node * 7) % skewMs) - skewMs / 2 },
+      // No model looks into the machines: only what programs see counts.
+      executions: new Executions({ chosen: () => undefined }, report, setting.reached),
+      comparisonMs: 10_000,
+      codeOf: () => [ledger, ...machines],
+      checkedBy: (checkers) => (watched = (session) => checkers.watchedSession(session)),
+      failed: (node, { message }) => report("replicas", `node ${node} raises an alarm: ${message}`),
+    },
+  );
+  const checker = new WorkflowChecker(report, skewMs);
+  const reached = (name: string): void => setting.reached.count(name);
+  const shared = { access: accessOf(() => cast.nodes, setting), watched, checker, now, reached };
+  let made = 0;
+  return {
+    ...cast,
+    people: 1 + setting.randomness.stream("workflow-cast").integer(2, 3),
+    newPerson(surroundings) {
+      const options = { ...shared, surroundings, askReplica: surroundings.send };
+      return ++made === 2 ? new Starter(options) : aborts.endingWith(new WorkflowInstance(options));
+    },
+  };
+}

@@ -1,0 +1,68 @@
+/** Judges workflows by what programs see: the calls of their steps, and the answers to starts, cancellations and results. */
+import type { Report } from "../base/violation.ts";
+import { carelessLabel, type StepCall } from "./errand.ts";
+import { entriesFor, type Plan, type Trail } from "./plan.ts";
+
+export class WorkflowChecker {
+  readonly #report: Report;
+  readonly #skewMs: number;
+  /** The longest trail of each run that a step or a caller has got. */
+  readonly #trails = new Map<string, Trail>();
+  /** The labels of the steps in those trails. */
+  readonly #passedOn = new Set<string>();
+  readonly #keys = new Map<string, string>();
+  readonly #labels = new Map<string, string>();
+  /** When each call of a step began, by its value. */
+  readonly #times = new Map<string, number>();
+
+  constructor(report: Report, skewMs: number) {
+    this.#report = report;
+    this.#skewMs = skewMs;
+  }
+
+  readonly isUnderWay = (id: string): boolean => (this.#trails.get(id)?.length ?? 0) > 0;
+
+  /** A step is called. Returns a value that no other call has. */
+  begins({ id, label, key, trail }: StepCall, now: number): string {
+    if (label === carelessLabel) this.broken(`changed code takes a step of the run ${id}, which should be paused`);
+    if (this.#passedOn.has(label)) this.broken(`the step ${label} runs again after its result was passed on`);
+    if ((this.#keys.get(label) ?? key) !== key) this.broken(`the step ${label} has got another key: ${key}`);
+    if ((this.#labels.get(key) ?? label) !== label) this.broken(`the step ${label} has the key of another: ${key}`);
+    this.#keys.set(label, key);
+    this.#labels.set(key, label);
+    this.#passOn(id, trail);
+    const value = `${label}#${this.#times.size}`;
+    this.#times.set(value, now);
+    return value;
+  }
+
+  completed(id: string, plan: Plan, trail: Trail): void {
+    this.#passOn(id, trail);
+    for (const [place, part] of plan.entries()) {
+      const [entry = "nothing", allowed] = [trail[place], entriesFor(id, plan, place)];
+      if (!allowed.includes(entry.replaceAll(/#\d+/g, ""))) {
+        this.broken(`the result of the run ${id} has "${entry}" in place of "${allowed.join('" or "')}"`);
+      }
+      if (part.kind !== "sleep") continue;
+      const [before = 0, after = 0] = entry.split(" ").map((value) => this.#times.get(value));
+      if (after - before < part.durationMs - this.#skewMs) {
+        this.broken(`a sleep of ${part.durationMs} ms in the run ${id} ends after ${Math.round(after - before)} ms`);
+      }
+    }
+  }
+
+  broken(message: string): void {
+    this.#report("workflows", message);
+  }
+
+  /** All executions of a run must agree on results and on the winners of races, once anything has depended on them. */
+  #passOn(id: string, trail: Trail): void {
+    const known = this.#trails.get(id) ?? [];
+    for (const [place, entry] of trail.entries()) {
+      const earlier = known[place] ?? entry;
+      if (earlier !== entry) this.broken(`the run ${id} passes on "${entry}", but has passed on "${earlier}" before`);
+      for (const value of entry.split(" ")) if (this.#times.has(value)) this.#passedOn.add(value.replace(/#\d+/, ""));
+    }
+    if (trail.length > known.length) this.#trails.set(id, trail);
+  }
+}
