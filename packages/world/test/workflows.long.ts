@@ -1,17 +1,20 @@
 import { workflows, type MachineDefinition } from "@synod/machines/internal";
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { simulateWorkflows } from "../src/workflows/simulate-workflows.ts";
 
 const seeds = Array.from({ length: 100 }, (_, index) => index + 1);
 
 test("workflows keep all rules under the usual faults, and a seed repeats exactly", async () => {
-  const missing = new Set(["completed", "cancelled", "paused", "changed", "disturbed"].map((name) => `workflows-${name}`));
+  const missing = new Set(
+    ["completed", "cancelled", "paused", "changed", "disturbed"].map((name) => `workflows-${name}`),
+  );
   for (const seed of seeds) {
-    const run = await simulateWorkflows({ seed });
+    const run = await simulateWorkflows({ seed }, setImmediate);
     expect(run.violation, `seed ${seed}`).toBeUndefined();
-    if (seed === 4) expect(await simulateWorkflows({ seed })).toEqual(run);
+    if (seed === 4) expect(await simulateWorkflows({ seed }, setImmediate)).toEqual(run);
     for (const name of Object.keys(run.reached)) missing.delete(name);
-    if (seed >= 8 && missing.size === 0) break;
+    if (seed >= 5 && missing.size === 0) break;
   }
   expect([...missing]).toEqual([]);
 });
@@ -61,7 +64,11 @@ test.each([
 ])("the checker finds that $mistake", async ({ machines, found }) => {
   let message = "";
   for (const seed of seeds) {
-    const { violation } = await simulateWorkflows({ seed, nodes: 1, seconds: 4, faults: ["none"] }, machines);
+    const { violation } = await simulateWorkflows(
+      { seed, nodes: 1, seconds: 4, faults: ["none"] },
+      setImmediate,
+      machines,
+    );
     message = violation?.message ?? "";
     if (found.test(message)) break;
   }

@@ -1,6 +1,5 @@
 /** The function of the simulated workflow, in each of its versions. */
-import type { Workflow } from "@synod/client";
-import type { Run } from "@synod/client/internal/routines";
+import type { Run, Workflow } from "@synod/client";
 import { ledger } from "./ledger.ts";
 import { attempts, childPlan, signalsOf, workflowName, type Plan, type Signal, type Trail } from "./plan.ts";
 
@@ -40,7 +39,8 @@ export async function errand(run: Run, plan: Plan, { version, isUnderWay, handle
   if (version === "shorter" && isUnderWay(id)) return trail;
   if (version === "longer" && isUnderWay(id)) await step("careless", carelessLabel);
   for (const place of plan.keys()) {
-    if (version === "guarded" && place === guardedPlace && (await run.changed("audit"))) await step("audit", `${id}/audit`);
+    if (version === "guarded" && place === guardedPlace && (await run.changed("audit")))
+      await step("audit", `${id}/audit`);
     trail = [...trail, await performPart(run, plan, place, step)];
   }
   return trail;

@@ -3,15 +3,21 @@
  * and so a seed still repeats exactly.
  */
 import type { MachineDefinition } from "@synod/machines/internal";
-import { setImmediate } from "node:timers/promises";
 import { Course, type Stretch } from "../course.ts";
 import { newMultiProtocol, type MultiProtocol } from "../protocols/multi/multi.ts";
 import { checkOptions, type RunOptions } from "../run/options.ts";
 import { stretchesOf, type Run } from "../run/run.ts";
 import { workflowCast } from "./workflow-cast.ts";
 
-/** @param machines replace the built-in ones, if a test plants a mistake in them */
-export async function simulateWorkflows(options: RunOptions, machines: readonly MachineDefinition[] = []): Promise<Run> {
+/**
+ * @param drained resolves when no microtask is left, as Node's `setImmediate` does
+ * @param machines replace the built-in ones, if a test plants a mistake in them
+ */
+export async function simulateWorkflows(
+  options: RunOptions,
+  drained: () => Promise<void>,
+  machines: readonly MachineDefinition[] = [],
+): Promise<Run> {
   const protocol: MultiProtocol = { ...newMultiProtocol(), cast: (setting) => workflowCast(setting, machines) };
   const checked = checkOptions({ ...options, membersChange: false, longValues: false }, protocol);
   const course = new Course();
@@ -19,7 +25,7 @@ export async function simulateWorkflows(options: RunOptions, machines: readonly 
   for (;;) {
     const next = stretches.next();
     if (next.done === true) return next.value;
-    while (step(course, next.value)) await setImmediate();
+    while (step(course, next.value)) await drained();
   }
 }
 

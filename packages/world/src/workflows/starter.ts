@@ -42,7 +42,9 @@ export class Starter extends JobPerson {
     const link = this.link();
     const counts = { machine: workflows, name: "counts", input: workflow } as const;
     // This includes the children of cancelled runs.
-    yield* this.#insist(() => until(link, counts, (now) => now.running + now.waiting + now.paused === 0 || undefined, never));
+    yield* this.#insist(() =>
+      until(link, counts, (now) => now.running + now.waiting + now.paused === 0 || undefined, never),
+    );
     const query = { machine: ledger, name: "repeated", input: undefined } as const;
     const repeated = yield* this.#insist(() => until(link, query, (entries) => entries, never));
     if (repeated.length > 0) this.#options.checker.broken(`the call ${repeated[0]} has run more than once`);
@@ -55,7 +57,8 @@ export class Starter extends JobPerson {
     const start = (input: unknown): Routine<boolean> =>
       command(link, workflows, "startRun", { ...name, input: encodeValue("a plan", input) }, never);
     this.#open.add(id);
-    if (!(yield* this.#insist((isRepeated) => orTrue(start(plan), isRepeated)))) checker.broken(`the new id ${id} is taken`);
+    if (!(yield* this.#insist((isRepeated) => orTrue(start(plan), isRepeated))))
+      checker.broken(`the new id ${id} is taken`);
     const [, mayBeCancelled] = yield* both(this.#signal(name, signalsOf(plan)), this.#cancel(name));
     const query = { machine: workflows, name: "outcome", input: name } as const;
     const { value, error } = yield* this.#insist(() => until(link, query, (outcome) => outcome, never));
@@ -95,7 +98,11 @@ export class Starter extends JobPerson {
   *#insist<Answer>(call: (isRepeated: boolean) => Routine<Answer>): Routine<Answer> {
     for (let isRepeated = false; ; isRepeated = true) {
       const answers = yield* answerTo<readonly [Answer] | undefined>((resolve) =>
-        run(call(isRepeated), (answer) => resolve([answer]), () => resolve(undefined)),
+        run(
+          call(isRepeated),
+          (answer) => resolve([answer]),
+          () => resolve(undefined),
+        ),
       );
       if (answers !== undefined) return answers[0];
       this.#options.reached("workflows-calls-repeated");

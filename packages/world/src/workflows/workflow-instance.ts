@@ -4,6 +4,7 @@
  */
 import { run, WorkflowRunner } from "@synod/client/internal/routines";
 import { defaultKeepMs } from "@synod/machines/internal";
+import type { Address, ServiceMessage } from "@synod/protocol";
 import { JobPerson, type JobPersonOptions } from "../jobs/job-person.ts";
 import { errand, type StepCall, type Version } from "./errand.ts";
 import { workflowName, type Plan } from "./plan.ts";
@@ -24,6 +25,8 @@ export class WorkflowInstance extends JobPerson {
   #hasBegun = false;
   /** Begins a pause. It waits for a command, because the answer is then out of date when the process reads it. */
   #pause: (() => void) | undefined;
+  /** The messages that have come during the present pause. */
+  #unread: (readonly [Address, ServiceMessage])[] | undefined;
 
   constructor(options: WorkflowPersonOptions) {
     super(options);
@@ -33,6 +36,11 @@ export class WorkflowInstance extends JobPerson {
   begin(): void {
     if (!this.#hasBegun) this.#startProcess();
     this.#hasBegun = true;
+  }
+
+  override post(from: Address, message: ServiceMessage): void {
+    if (this.#unread === undefined) super.post(from, message);
+    else this.#unread.push([from, message]);
   }
 
   override finish(): void {
@@ -49,7 +57,7 @@ export class WorkflowInstance extends JobPerson {
     const [{ randomness }, { checker, reached }] = [this.surroundings, this.#options];
     const version = this.isFinishing ? "guarded" : randomness.pick(versions);
     const service = { version, isUnderWay: checker.isUnderWay, handle: this.#handle };
-    this.#pause = undefined;
+    [this.#pause, this.#unread] = [undefined, undefined];
     const link = this.link(() => {
       if (this.#pause !== undefined) this.after(0.05, this.#pause);
       this.#pause = undefined;
@@ -76,12 +84,21 @@ export class WorkflowInstance extends JobPerson {
       if (way === "ends") return this.#restart();
       if (way === "closes") {
         const closed = (): void => this.after(0, this.#restart);
-        return run(runner.close(0), closed, (failure) => this.#options.checker.broken(`close fails: ${String(failure)}`));
+        return run(runner.close(0), closed, (failure) =>
+          this.#options.checker.broken(`close fails: ${String(failure)}`),
+        );
       }
       const pauseMs = randomness.integer(0, 3 * shortLeaseMs);
       this.#pause = () => {
+        const unread: (readonly [Address, ServiceMessage])[] = [];
+        this.#unread = unread;
         this.process.pause(pauseMs);
-        this.after(pauseMs, () => this.#misbehave(runner));
+        this.after(pauseMs, () => {
+          // It reads its messages before its timers tell it of the pause.
+          this.#unread = undefined;
+          for (const [from, message] of unread) this.post(from, message);
+          this.#misbehave(runner);
+        });
       };
     });
   }
