@@ -19,6 +19,11 @@ test("workflows keep all rules under the usual faults, and a seed repeats exactl
   expect([...missing]).toEqual([]);
 });
 
+test("an instance that wakes from a pause begins no step of a run that others have continued", async () => {
+  const run = await simulateWorkflows({ seed: 18, nodes: 1, seconds: 5, faults: ["none"] }, setImmediate);
+  expect(run.violation).toBeUndefined();
+});
+
 function workflowsWith(commands: Partial<typeof workflows.commands>): readonly MachineDefinition[] {
   return [{ ...workflows, commands: { ...workflows.commands, ...commands } }];
 }

@@ -18,6 +18,8 @@ export interface AttemptPlace {
   readonly attempt: number;
   readonly errors: ErrorClasses | undefined;
   readonly time: Time;
+  /** False if the lease has run out unnoticed, as when another step has blocked the process. It aborts the attempt then. */
+  readonly mayStart: () => boolean;
 }
 
 export type AttemptEnd =
@@ -27,7 +29,7 @@ export type AttemptEnd =
 /** Calls `ended` once, unless the returned function has aborted the attempt before. */
 export function beginAttempt(
   { perform, attempts, backoffMs, timeoutMs }: StepCode,
-  { workflow, id, key, attempt, errors, time }: AttemptPlace,
+  { workflow, id, key, attempt, errors, time, mayStart }: AttemptPlace,
   ended: (event: AttemptEnd) => void,
 ): (reason: unknown) => void {
   const [{ name, count }, aborted] = [partsOfKey(key), new AbortController()];
@@ -67,7 +69,7 @@ export function beginAttempt(
   };
   // The caller is in the middle of an answer of its session, which the step may use, too.
   Promise.resolve()
-    .then(() => isOver || perform(given))
+    .then(() => isOver || !mayStart() || perform(given))
     .then(succeed, fail);
   return (reason) => {
     end();

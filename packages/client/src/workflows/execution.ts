@@ -32,10 +32,15 @@ export type LoadedRun = Pick<
 
 const never = new AbortController().signal;
 
+/** The job of a run, while this instance has it. */
+export interface HeldJob extends TakenJob {
+  readonly mayStart: () => boolean;
+}
+
 export class Execution {
   readonly #link: Link;
   readonly #definition: Definition;
-  readonly #job: TakenJob;
+  readonly #job: HeldJob;
   readonly #lost: AbortSignal;
   readonly #run: LoadedRun;
   readonly #replay: Replay;
@@ -47,7 +52,7 @@ export class Execution {
   #isAlerted = false;
   #changed = new Wait();
 
-  constructor(link: Link, definition: Definition, job: TakenJob, lost: AbortSignal, run: LoadedRun) {
+  constructor(link: Link, definition: Definition, job: HeldJob, lost: AbortSignal, run: LoadedRun) {
     this.#link = link;
     this.#definition = definition;
     this.#job = job;
@@ -178,7 +183,15 @@ export class Execution {
     const pending = this.#replay.pending.get(key);
     if (pending?.code === undefined || this.#replay.ending !== undefined || this.#lost.aborted) return;
     const { name: workflow, errors } = this.#definition;
-    const place = { workflow, id: this.#run.id, key, attempt: pending.failures + 1, errors, time: this.#link.time };
+    const place = {
+      workflow,
+      id: this.#run.id,
+      key,
+      attempt: pending.failures + 1,
+      errors,
+      time: this.#link.time,
+      mayStart: this.#job.mayStart,
+    };
     const ended = (event: AttemptEnd): void => {
       this.#attempts.delete(key);
       if (event.type === "settle") this.#ready.push({ key, outcome: event.outcome, isStored: false });

@@ -6,7 +6,7 @@ import { run, type Routine } from "../base/routine.ts";
 import { Closed } from "../errors.ts";
 import { command, pauseMs, rethrow, until, type Link } from "../jobs/link.ts";
 import { WorkerLoop } from "../jobs/worker-loop.ts";
-import { Execution, type LoadedRun } from "./execution.ts";
+import { Execution, type HeldJob, type LoadedRun } from "./execution.ts";
 import { loadRun } from "./load.ts";
 import type { Definition } from "./types.ts";
 
@@ -29,7 +29,7 @@ export class WorkflowRunner {
       queue: runQueueOf(definition.name),
       concurrency: definition.concurrency,
       visibilityTimeoutMs: link.leaseMs ?? leaseMs,
-      start: (job, lost, ended) => run(this.#work(job, lost.signal), ended, rethrow),
+      start: (job, lost, ended, mayStart) => run(this.#work({ ...job, mayStart }, lost.signal), ended, rethrow),
       onError: (error) => void (this.#closing.signal.aborted || link.isClosed() || definition.onError(error)),
     });
   }
@@ -41,7 +41,7 @@ export class WorkflowRunner {
   }
 
   /** Returns why the job is not done, if it is not. */
-  *#work(job: TakenJob, lost: AbortSignal): Routine<string | undefined> {
+  *#work(job: HeldJob, lost: AbortSignal): Routine<string | undefined> {
     // The machine has added the job.
     const [id, input] = decodeData(job.data) as RunJob;
     // If the run is not as new as its job says, the first report finds that out, before any step begins.
