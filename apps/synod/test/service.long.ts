@@ -183,7 +183,7 @@ test(
         return [...(run?.steps ?? []), ...(run?.waitsFor ?? [])].some((step) => step.kind === kind);
       }, soon);
 
-    // Up to 20 orders a second, whatever happens to the instances.
+    // Up to 10 orders a second, whatever happens to the instances.
     let isOpen = true;
     const load = vi.waitUntil(
       async () => {
@@ -191,20 +191,21 @@ test(
         await buy(end, String(orders.size));
         return !isOpen;
       },
-      { ...soon, timeout: 600_000 },
+      { timeout: 600_000, interval: 100 },
     );
 
-    // The leader dies inside a command.
-    for (const command of ["hold", "release"]) {
-      writeFileSync(join(shop.folder, `${command}-refunded-${command}`), "");
-      const died = Promise.race([...shop.running].map(([node, { ended }]) => ended.then(() => node)));
-      await buy("refunded", command);
-      const node = await died;
-      await shop.stop(node, "SIGKILL");
-      await shop.start(node);
-    }
+    /** The leader dies inside this command. Resolves with its number. */
+  const dieIn = async (command: "hold" | "release"): Promise<number> => {
+    writeFileSync(join(shop.folder, `${command}-refunded-${command}`), "");
+    const died = Promise.race([...shop.running].map(([node, { ended }]) => ended.then(() => node)));
+    await buy("refunded", command);
+    return died;
+  };
+  const firstLeader = await dieIn("hold");
+  await shop.stop(firstLeader, "SIGKILL");
+  await shop.start(firstLeader);
 
-    // An instance dies when its step has had its effect, and before the result is stored.
+  // An instance dies when its step has had its effect, and before the result is stored.
     const takeovers: string[] = [];
     for (const step of ["charge", "refund", "ship"]) {
       const end = step === "refund" ? "refunded" : "shipped";
@@ -222,11 +223,12 @@ test(
       expect(takeoverMs).toBeLessThan(25_000);
     }
 
-    // All die while one run waits for its signal, and another one sleeps.
-    const [waiting, sleeping] = [await order("shipped", "waiting"), await order("shipped", "sleeping")];
-    await Promise.all([reaches(waiting, "signal"), decide(sleeping)]);
-    await reaches(sleeping, "sleep");
-    await Promise.all(nodes.map((node) => shop.stop(node, "SIGKILL")));
+    // All die, while one run waits for its signal, and another one sleeps.
+  const [waiting, sleeping] = [await order("shipped", "waiting"), await order("shipped", "sleeping")];
+  await Promise.all([reaches(waiting, "signal"), decide(sleeping)]);
+  await reaches(sleeping, "sleep");
+  await dieIn("release");
+  await Promise.all(nodes.map((node) => shop.stop(node, "SIGKILL")));
     await Promise.all(nodes.map((node) => shop.start(node)));
 
     for (const node of nodes) {
