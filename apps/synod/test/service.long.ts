@@ -195,17 +195,17 @@ test(
     );
 
     /** The leader dies inside this command. Resolves with its number. */
-  const dieIn = async (command: "hold" | "release"): Promise<number> => {
-    writeFileSync(join(shop.folder, `${command}-refunded-${command}`), "");
-    const died = Promise.race([...shop.running].map(([node, { ended }]) => ended.then(() => node)));
-    await buy("refunded", command);
-    return died;
-  };
-  const firstLeader = await dieIn("hold");
-  await shop.stop(firstLeader, "SIGKILL");
-  await shop.start(firstLeader);
+    const dieIn = async (command: "hold" | "release"): Promise<number> => {
+      writeFileSync(join(shop.folder, `${command}-refunded-${command}`), "");
+      const died = Promise.race([...shop.running].map(([node, { ended }]) => ended.then(() => node)));
+      await buy("refunded", command);
+      return died;
+    };
+    const firstLeader = await dieIn("hold");
+    await shop.stop(firstLeader, "SIGKILL");
+    await shop.start(firstLeader);
 
-  // An instance dies when its step has had its effect, and before the result is stored.
+    // An instance dies when its step has had its effect, and before the result is stored.
     const takeovers: string[] = [];
     for (const step of ["charge", "refund", "ship"]) {
       const end = step === "refund" ? "refunded" : "shipped";
@@ -224,11 +224,11 @@ test(
     }
 
     // All die, while one run waits for its signal, and another one sleeps.
-  const [waiting, sleeping] = [await order("shipped", "waiting"), await order("shipped", "sleeping")];
-  await Promise.all([reaches(waiting, "signal"), decide(sleeping)]);
-  await reaches(sleeping, "sleep");
-  await dieIn("release");
-  await Promise.all(nodes.map((node) => shop.stop(node, "SIGKILL")));
+    const [waiting, sleeping] = [await order("shipped", "waiting"), await order("shipped", "sleeping")];
+    await Promise.all([reaches(waiting, "signal"), decide(sleeping)]);
+    await reaches(sleeping, "sleep");
+    await dieIn("release");
+    await Promise.all(nodes.map((node) => shop.stop(node, "SIGKILL")));
     await Promise.all(nodes.map((node) => shop.start(node)));
 
     for (const node of nodes) {
