@@ -64,7 +64,7 @@ export class Producer extends JobPerson {
     const job = {
       id: sharesId ? `shared ${randomness.integer(1, 4)}` : data,
       data,
-      key: randomness.pick([undefined, undefined, "one", "other"]),
+      key: randomness.chance(0.5) ? randomness.pick(["one", "other"]) : undefined,
       delayMs: randomness.pick([0, 0, 0, 100, 700]),
       attempts: randomness.integer(1, 4),
       backoffMs: randomness.pick([0, 20, 150]),
