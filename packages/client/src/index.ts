@@ -75,7 +75,7 @@ export type { Schedule, ScheduledRun, ScheduleOptions } from "./jobs/schedule.ts
 export { FinalError, QueueFull } from "@synod/machines/internal";
 export type { ScheduleHandler } from "./jobs/schedule.ts";
 export type { Run, SignalSchemas, StartedRun, StepAttempt, StepOptions } from "./workflows/types.ts";
-export type { WorkflowOf, WorkflowOptions } from "./workflows/types.ts";
-export type { RunStatus, StartOptions, StepStatus, Workflow } from "./workflows/workflow.ts";
+export type { WorkflowOptions } from "./workflows/types.ts";
+export type { RunStatus, StartOptions, StepStatus, Workflow, WorkflowOf } from "./workflows/workflow.ts";
 export type { RunState, RunSummary, StepKind } from "@synod/machines/internal";
 export { RunCancelled, RunNotFound, StepTimeout } from "@synod/machines";

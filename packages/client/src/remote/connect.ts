@@ -16,7 +16,7 @@ import { leavable } from "../base/leavable.ts";
 import { JobClients } from "../jobs/job-clients.ts";
 import type { Queue, QueueOptions } from "../jobs/queue.ts";
 import type { Schedule, ScheduleHandler, ScheduleOptions } from "../jobs/schedule.ts";
-import type { WorkflowOf } from "../workflows/types.ts";
+import type { WorkflowOf } from "../workflows/workflow.ts";
 import { MachineClients } from "../machines/machine-clients.ts";
 import type { ClientOf } from "../machines/types.ts";
 import { MachineClient, type MachineCodec } from "../session/machine-client.ts";

@@ -16,7 +16,7 @@ import type { Queue, QueueOptions } from "../jobs/queue.ts";
 import type { Schedule, ScheduleHandler, ScheduleOptions } from "../jobs/schedule.ts";
 import { MachineClients } from "../machines/machine-clients.ts";
 import type { ClientOf } from "../machines/types.ts";
-import type { WorkflowOf } from "../workflows/types.ts";
+import type { WorkflowOf } from "../workflows/workflow.ts";
 import { TestSession } from "./test-session.ts";
 import { TestTime } from "./test-time.ts";
 

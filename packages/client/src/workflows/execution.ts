@@ -212,7 +212,7 @@ export class Execution {
   #tell(ending: Ending | undefined): void {
     const [{ onError }, { id, error }] = [this.#definition, this.#run];
     if (ending?.type === "end" && ending.outcome.error !== undefined) onError(this.#replay.thrown, { id });
-    else if (ending?.type === "pause" && ending.error !== error) {
+    else if (ending?.type === "pause" && (error === undefined || !ending.error.startsWith(error))) {
       onError(new Error(`the run ${id} is paused: ${ending.error}`), { id });
     }
   }

@@ -14,7 +14,6 @@ class Noticed<Value> extends Promise<Value> {
   static override readonly [Symbol.species] = Promise;
   isAwaited = false;
 
-  // oxlint-disable-next-line unicorn/no-thenable -- it is a promise
   override then<Next = Value, Caught = never>(
     resolved?: ((value: Value) => Next | PromiseLike<Next>) | null,
     rejected?: ((reason: unknown) => Caught | PromiseLike<Caught>) | null,

@@ -1,7 +1,6 @@
 /** What the function of a workflow sees, and the options of a workflow. */
 import type { AnswerOf, ErrorClasses, InputOf, MachineDefinition, NamesOf } from "@synod/machines/internal";
 import type { SchemaOf, StandardSchema } from "@synod/machines/internal";
-import type { Workflow } from "./workflow.ts";
 
 /** A Standard Schema for each signal. */
 export type SignalSchemas = Readonly<Record<string, StandardSchema>>;
@@ -92,23 +91,12 @@ export interface Run<Signals extends SignalSchemas = SignalSchemas> {
     ) => Promise<AnswerOf<Machine["commands"][Name]>>;
   };
   /** Starts another run exactly once. It is cancelled with this run, but outlives its other ends. */
-  readonly start: <Input, Result, Others extends SignalSchemas>(
-    workflow: Workflow<Input, Result, Others>,
-    ...input: InputAnd<NoInfer<Input>, { readonly id?: string | undefined }>
+  readonly start: <Given extends readonly unknown[], Result>(
+    workflow: { readonly name: string; readonly start: (...given: Given) => Promise<StartedRun<Result>> },
+    ...input: InputAnd<NoInfer<Given[0]>, { readonly id?: string | undefined }>
   ) => Promise<StartedRun<Result>>;
   /** False in the runs that had passed this place before the call was added, and true in all others. */
   readonly changed: (name: string) => Promise<boolean>;
-}
-
-export interface WorkflowOf {
-  /** Defines a workflow. This instance works on its runs until the workflow or the cluster is closed. */
-  <Data, Result, Input = Data, Signals extends SignalSchemas = SignalSchemas>(
-    name: string,
-    perform: (run: Run<Signals>, input: Data) => Result,
-    options?: WorkflowOptions<Data, Input, Signals>,
-  ): Workflow<Input, Awaited<Result>, Signals>;
-  /** `workflow<typeof checkout>("checkout")` only starts, signals and awaits runs. */
-  <Defined extends { readonly name: string } = Workflow>(name: string): Defined;
 }
 
 /** A workflow as an instance runs it. */

@@ -21,7 +21,7 @@ import { Cancelled, Closed } from "../errors.ts";
 import { reporterOf, requireFunction } from "../jobs/handlers.ts";
 import type { ClientOf } from "../machines/types.ts";
 import { loadRun } from "./load.ts";
-import type { Definition, InputAnd, SignalSchemas, StartedRun, WorkflowOptions } from "./types.ts";
+import type { Definition, InputAnd, Run, SignalSchemas, StartedRun, WorkflowOptions } from "./types.ts";
 import { schemaOfSignal, validated, valueOf } from "./values.ts";
 
 export interface StartOptions extends CallOptions {
@@ -51,6 +51,17 @@ export interface RunStatus<Input = unknown, Result = unknown> extends RunSummary
   readonly steps: readonly StepStatus[];
   /** The steps that have not. */
   readonly waitsFor: readonly StepStatus[];
+}
+
+export interface WorkflowOf {
+  /** Defines a workflow. This instance works on its runs until the workflow or the cluster is closed. */
+  <Data, Result, Input = Data, Signals extends SignalSchemas = SignalSchemas>(
+    name: string,
+    perform: (run: Run<Signals>, input: Data) => Result,
+    options?: WorkflowOptions<Data, Input, Signals>,
+  ): Workflow<Input, Awaited<Result>, Signals>;
+  /** `workflow<typeof checkout>("checkout")` only starts, signals and awaits runs. */
+  <Defined extends { readonly name: string } = Workflow>(name: string): Defined;
 }
 
 type SignalInput<Schema> = Schema extends StandardSchema<infer Input, unknown> ? Input : never;
