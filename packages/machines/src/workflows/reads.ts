@@ -2,7 +2,7 @@
 import { requireWhole } from "../jobs/limits.ts";
 import { sizeOfStep, type Arrival, type OpenStep, type RunName, type RunState } from "./journal.ts";
 import { workflowLimits } from "./limits.ts";
-import type { StoredRun, StoredWorkflow, Workflows } from "./run-state.ts";
+import type { StoredRun, StoredStep, StoredWorkflow, Workflows } from "./run-state.ts";
 
 /** Times are in milliseconds since 1970. */
 export interface RunSummary {
@@ -37,14 +37,14 @@ export function read(all: Workflows, { workflow, id, from }: RunName & { readonl
   requireWhole("from", from, 0);
   const run = all.get(workflow)?.runs.get(id);
   if (run === undefined) return undefined;
-  const [journal, open, steps] = [[] as string[], [] as OpenStep[], [...(run.open?.values() ?? [])]];
+  const [journal, open, steps] = [[] as string[], [] as OpenStep[], Object.entries(run.open ?? {})];
   const end = run.journal.length + steps.length;
   let position = from;
   for (let sizeBytes = 0; position < end && sizeBytes < workflowLimits.pageBytes; position++) {
     const [entry, step] = [run.journal[position], steps[position - run.journal.length]];
     if (entry !== undefined) journal.push(entry);
-    else if (step !== undefined) open.push(shown(step));
-    sizeBytes += sizeOfStep(step?.key ?? "", entry);
+    else if (step !== undefined) open.push(shown(...step));
+    sizeBytes += sizeOfStep(step?.[0] ?? "", entry);
   }
   const { token, job, revision, input, outcome } = run;
   const [next, arrivals] = position < end ? [position, []] : [undefined, arrivalsOf(run)];
@@ -56,7 +56,7 @@ export function arrivalsOf({ arrived, open }: StoredRun): Arrival[] {
   const arrivals: Arrival[] = [];
   let sizeBytes = 0;
   for (const key of arrived ?? []) {
-    const outcome = open?.get(key)?.outcome;
+    const outcome = open?.[key]?.outcome;
     arrivals.push({ key, outcome });
     sizeBytes += sizeOfStep(key, outcome?.value);
     if (sizeBytes >= workflowLimits.pageBytes) break;
@@ -96,6 +96,6 @@ function summaryOf({ id, state, startedAt, endedAt, pause, outcome }: StoredRun)
   return { id, state, startedAt, endedAt, error: pause ?? outcome?.error };
 }
 
-function shown({ key, startedAt, failures, lastError, until }: OpenStep): OpenStep {
+function shown(key: string, { startedAt, failures, lastError, until }: StoredStep): OpenStep {
   return { key, startedAt, failures, lastError, until };
 }

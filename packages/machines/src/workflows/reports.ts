@@ -66,6 +66,7 @@ function noteProgress({ run, context }: Life, { workflow, job, hold, events }: R
 
 function apply(life: Life, event: StepEvent): void {
   const { key } = event;
+  if (!/^[a-z]+ \d+ /.test(key)) throw new TypeError("key: expected the key of a step");
   switch (event.type) {
     case "step":
       return begin(life, key);
@@ -73,7 +74,7 @@ function apply(life: Life, event: StepEvent): void {
       open(life, key);
       return settle(life, key, { value: "" });
     case "sleep":
-      return setTimer(life, open(life, key), event.durationMs);
+      return setTimer(life, key, open(life, key), event.durationMs);
     case "signal":
       return awaitSignal(life, event);
     case "call":
@@ -90,23 +91,24 @@ function apply(life: Life, event: StepEvent): void {
 
 function open({ run, context }: Life, key: string): StoredStep {
   requireText("step", key, 2 * jobLimits.nameLength);
-  if (run.open?.has(key) === true) throw new RangeError(`the run ${run.id} has asked twice for ${key}`);
-  const step: StoredStep = { key, startedAt: context.now, revision: run.revision };
-  (run.open ??= new Map()).set(key, step);
+  if (run.open?.[key] !== undefined) throw new RangeError(`the run ${run.id} has asked twice for ${key}`);
+  const step: StoredStep = { startedAt: context.now, revision: run.revision };
+  (run.open ??= {})[key] = step;
+  run.openCount += 1;
   return step;
 }
 
 /** An attempt begins. The step is open already after a backoff or a takeover. */
 function begin(life: Life, key: string): void {
-  if (life.run.open?.has(key) === true) life.acknowledge(key);
+  if (life.run.open?.[key] !== undefined) life.acknowledge(key);
   else open(life, key);
 }
 
-function setTimer(life: Life, step: StoredStep, delayMs: number): void {
+function setTimer(life: Life, key: string, step: StoredStep, delayMs: number): void {
   requireWhole("a delay", delayMs, 0, 2 * jobLimits.durationMs);
-  if (delayMs === 0) return life.arrive(step.key, outcomeWhenDue(step.key));
+  if (delayMs === 0) return life.arrive(key, outcomeWhenDue(key));
   step.until = life.context.now + delayMs;
-  step.timer = life.context.after(delayMs).due({ ...life.name, key: step.key });
+  step.timer = life.context.after(delayMs).due({ ...life.name, key });
 }
 
 export function outcomeWhenDue(key: string): StepOutcome | undefined {
@@ -121,7 +123,7 @@ function awaitSignal(life: Life, { key, timeoutMs }: EventOf<"signal">): void {
   if (early !== undefined) {
     run.sizeBytes -= early.value.length;
     life.arrive(key, { value: early.value });
-  } else if (timeoutMs !== undefined) setTimer(life, step, timeoutMs);
+  } else if (timeoutMs !== undefined) setTimer(life, key, step, timeoutMs);
 }
 
 function call({ context }: Life, { machine, version, command, input }: EventOf<"call">): StepOutcome {
@@ -150,14 +152,15 @@ function backOff(life: Life, { key, error, backoffMs }: EventOf<"backoff">): voi
   const doubled = Math.min(backoffMs * 2 ** Math.min(failures, 32), Math.max(backoffMs, jobLimits.backoffMs));
   step.failures = failures + 1;
   step.lastError = String(error).slice(0, jobLimits.errorLength);
-  setTimer(life, step, Math.floor(doubled * (1 + life.context.random() / 2)));
+  setTimer(life, key, step, Math.floor(doubled * (1 + life.context.random() / 2)));
 }
 
 function settle(life: Life, key: string, given: StepOutcome | undefined): void {
   const { run, context } = life;
   const { startedAt, failures, lastError, outcome = given } = openStep(life, key);
   const { value, error } = checked(outcome);
-  run.open?.delete(key);
+  if (--run.openCount === 0) run.open = undefined;
+  else delete run.open?.[key];
   if (given === undefined) life.acknowledge(key);
   else run.sizeBytes += value.length;
   run.journal.push(encodeEntry({ key, value, error, startedAt, endedAt: context.now, failures, lastError }));
@@ -172,8 +175,8 @@ function giveUp(life: Life, ending: Ending): void {
 }
 
 function failIfTooLarge(life: Life): void {
-  const { journal, open: steps, sizeBytes, id } = life.run;
-  const isTooLong = journal.length + (steps?.size ?? 0) > workflowLimits.steps;
+  const { journal, openCount, sizeBytes, id } = life.run;
+  const isTooLong = journal.length + openCount > workflowLimits.steps;
   if (!isTooLong && sizeBytes <= workflowLimits.runBytes) return;
   const limit = isTooLong ? `${workflowLimits.steps} steps` : `${workflowLimits.runBytes} bytes of results`;
   const advice = "divide its work among other runs, which it can start with run.start";
@@ -181,7 +184,7 @@ function failIfTooLarge(life: Life): void {
 }
 
 function openStep({ run }: Life, key: string): StoredStep {
-  const step = run.open?.get(key);
+  const step = run.open?.[key];
   if (step === undefined) throw new RangeError(`the run ${run.id} has not asked for ${key}`);
   return step;
 }

@@ -14,7 +14,7 @@ import { queues } from "../jobs/queues.ts";
 import type { FailedStep, OpenStep, RunName, RunState, StepOutcome } from "./journal.ts";
 import { defaultKeepMs, workflowLimits } from "./limits.ts";
 
-export interface StoredStep extends OpenStep {
+export interface StoredStep extends Omit<OpenStep, "key"> {
   timer?: number | undefined;
   /** It has arrived, and is not in the journal yet. */
   outcome?: StepOutcome | undefined;
@@ -42,7 +42,9 @@ export interface StoredRun {
   revision: number;
   /** See `encodeEntry`. */
   readonly journal: string[];
-  open: Map<string, StoredStep> | undefined;
+  /** By their keys. A map would be a sixth of a sleeping run. */
+  open: Record<string, StoredStep> | undefined;
+  openCount: number;
   /** The open steps that have news, beginning with the oldest. */
   arrived?: Set<string> | undefined;
   signals?: { readonly name: string; readonly value: string }[] | undefined;
@@ -146,6 +148,7 @@ export class Life {
       revision: 0,
       journal: [],
       open: undefined,
+      openCount: 0,
       sizeBytes: 0,
     };
     workflow.runs.set(run.id, run);
@@ -183,7 +186,7 @@ export class Life {
 
   wait(): void {
     this.enter("waiting");
-    this.run.job = "";
+    [this.run.job, this.run.hold] = ["", 0];
   }
 
   /** During a deploy, an old instance may pause a run after the last new one has started. So a timer tries it again, too. */
@@ -219,7 +222,7 @@ export class Life {
 
   /** Stores the news of an open step, for the next answer to the run's instance. */
   arrive(key: string, outcome: StepOutcome | undefined): void {
-    const step = this.run.open?.get(key);
+    const step = this.run.open?.[key];
     if (step === undefined || step.outcome !== undefined) return;
     if (step.timer !== undefined) this.context.cancel(step.timer);
     [step.timer, step.until, step.outcome] = [undefined, undefined, outcome];
@@ -235,7 +238,7 @@ export class Life {
 
   /** The same for news that no report of the run has caused. */
   notify(key: string, outcome: StepOutcome | undefined): void {
-    if (this.run.open?.has(key) !== true) return;
+    if (this.run.open?.[key] === undefined) return;
     this.arrive(key, outcome);
     if (this.run.job !== "") this.alert();
     else if (this.run.state === "waiting") this.resume();
@@ -257,7 +260,8 @@ export class Life {
 
   #closeSteps(): void {
     const { run } = this;
-    for (const { timer } of run.open?.values() ?? []) if (timer !== undefined) this.context.cancel(timer);
+    run.openCount = 0;
+    for (const { timer } of Object.values(run.open ?? {})) if (timer !== undefined) this.context.cancel(timer);
     for (const field of ["open", "arrived", "signals"] as const) if (run[field] !== undefined) run[field] = undefined;
   }
 

@@ -10,7 +10,7 @@ import { workflowLimits } from "./limits.ts";
 import { list, read, runsFrom } from "./reads.ts";
 import { advance, finish, outcomeWhenDue, pauseAborted } from "./reports.ts";
 import { Life, newWorkflow, workflowOf } from "./run-state.ts";
-import type { StoredRun, StoredStep, WorkflowContext, Workflows } from "./run-state.ts";
+import type { StoredRun, WorkflowContext, Workflows } from "./run-state.ts";
 
 export const workflows = defineMachine(import.meta, {
   name: "synod/workflows",
@@ -69,8 +69,8 @@ function signal(
   if (life === undefined) throw notFound(to.workflow, to.id);
   const { run } = life;
   if (run.outcome !== undefined) return false;
-  const step = receiverOf(run, name);
-  if (step !== undefined) life.notify(step.key, { value });
+  const key = receiverOf(run, name);
+  if (key !== undefined) life.notify(key, { value });
   else if (
     (run.signals?.length ?? 0) >= workflowLimits.signals ||
     run.sizeBytes + value.length > workflowLimits.runBytes
@@ -85,14 +85,14 @@ function signal(
 }
 
 /** The latest wait gets a signal, because earlier ones may have lost a race. Those that began together get them in turn. */
-function receiverOf({ open }: StoredRun, signalName: string): StoredStep | undefined {
-  let latest: StoredStep | undefined;
-  for (const step of open?.values() ?? []) {
-    const { kind, name } = partsOfKey(step.key);
-    const isWaiting = kind === "signal" && name === signalName && step.outcome === undefined;
-    if (isWaiting && step.revision > (latest?.revision ?? 0)) latest = step;
+function receiverOf({ open }: StoredRun, signalName: string): string | undefined {
+  let latest: { readonly key: string; readonly revision: number } | undefined;
+  for (const [key, { outcome, revision }] of Object.entries(open ?? {})) {
+    const { kind, name } = partsOfKey(key);
+    const isWaiting = kind === "signal" && name === signalName && outcome === undefined;
+    if (isWaiting && revision > (latest?.revision ?? 0)) latest = { key, revision };
   }
-  return latest;
+  return latest?.key;
 }
 
 /** Also cancels the children that it has started. Returns false if there is no such run, or it has ended. */
@@ -100,7 +100,7 @@ function cancel(all: Workflows, name: RunName, context: WorkflowContext): boolea
   const life = Life.of(all, name, context);
   if (life === undefined || life.run.outcome !== undefined) return false;
   const { job, open } = life.run;
-  for (const { key, child, outcome } of open?.values() ?? []) {
+  for (const [key, { child, outcome }] of Object.entries(open ?? {})) {
     if (child !== undefined && outcome === undefined)
       context.after(0).cancel({ workflow: partsOfKey(key).name, id: child });
   }
