@@ -155,106 +155,102 @@ class Shop {
 
 type End = "shipped" | "refunded" | "declined";
 
-test(
-  "each order is charged under one key, and ends shipped or refunded",
-  { timeout: 600_000 },
-  async ({ annotate }) => {
-    const shop = new Shop();
-    const { provider } = shop;
-    await shop.init();
-    await Promise.all(nodes.map((node) => shop.start(node)));
-    const cluster = await connect({ endpoints: shop.peers, tls: keysFromSecret(secret), deadlineMs: soon.timeout });
-    onTestFinished(() => cluster.close());
-    const checkout = cluster.workflow("checkout");
+test("each order is charged once, and shipped or refunded", { timeout: 600_000 }, async ({ annotate }) => {
+  const shop = new Shop();
+  const { provider } = shop;
+  await shop.init();
+  await Promise.all(nodes.map((node) => shop.start(node)));
+  const cluster = await connect({ endpoints: shop.peers, tls: keysFromSecret(secret), deadlineMs: soon.timeout });
+  onTestFinished(() => cluster.close());
+  const checkout = cluster.workflow("checkout");
 
-    /** How each order must end. Its id is also its seat. */
-    const orders = new Map<string, End>();
-    const order = async (end: End, name: string): Promise<string> => {
-      const id = `${end}-${name}`;
-      orders.set(id, end);
-      await shop.post(`order/${id}/${id}`);
-      return id;
-    };
-    const decide = (id: string) => shop.post(`${orders.get(id) === "shipped" ? "confirm" : "cancel"}/${id}`);
-    const buy = async (end: End, name: string) => decide(await order(end, name));
-    const reaches = (id: string, kind: string) =>
-      vi.waitUntil(async () => {
-        const run = await checkout.get(id);
-        return [...(run?.steps ?? []), ...(run?.waitsFor ?? [])].some((step) => step.kind === kind);
-      }, soon);
+  /** How each order must end. Its id is also its seat. */
+  const orders = new Map<string, End>();
+  const order = async (end: End, name: string): Promise<string> => {
+    const id = `${end}-${name}`;
+    orders.set(id, end);
+    await shop.post(`order/${id}/${id}`);
+    return id;
+  };
+  const decide = (id: string) => shop.post(`${orders.get(id) === "shipped" ? "confirm" : "cancel"}/${id}`);
+  const buy = async (end: End, name: string) => decide(await order(end, name));
+  const reaches = (id: string, kind: string) =>
+    vi.waitUntil(async () => {
+      const run = await checkout.get(id);
+      return [...(run?.steps ?? []), ...(run?.waitsFor ?? [])].some((step) => step.kind === kind);
+    }, soon);
 
-    // Up to 10 orders a second, whatever happens to the instances.
-    let isOpen = true;
-    const load = vi.waitUntil(
-      async () => {
-        const end = (["shipped", "refunded", "shipped", "declined"] as const)[orders.size % 4] ?? "shipped";
-        await buy(end, String(orders.size));
-        return !isOpen;
-      },
-      { timeout: 600_000, interval: 100 },
-    );
+  // Up to 10 orders a second, whatever happens to the instances.
+  let isOpen = true;
+  const load = vi.waitUntil(
+    async () => {
+      const end = (["shipped", "refunded", "shipped", "declined"] as const)[orders.size % 4] ?? "shipped";
+      await buy(end, String(orders.size));
+      return !isOpen;
+    },
+    { timeout: 600_000, interval: 100 },
+  );
 
-    /** The leader dies inside this command. Resolves with its number. */
-    const dieIn = async (command: "hold" | "release"): Promise<number> => {
-      writeFileSync(join(shop.folder, `${command}-refunded-${command}`), "");
-      const died = Promise.race([...shop.running].map(([node, { ended }]) => ended.then(() => node)));
-      await buy("refunded", command);
-      return died;
-    };
-    const firstLeader = await dieIn("hold");
-    await shop.stop(firstLeader, "SIGKILL");
-    await shop.start(firstLeader);
+  /** The leader dies inside this command. Resolves with its number. */
+  const dieIn = async (command: "hold" | "release"): Promise<number> => {
+    writeFileSync(join(shop.folder, `${command}-refunded-${command}`), "");
+    const died = Promise.race([...shop.running].map(([node, { ended }]) => ended.then(() => node)));
+    await buy("refunded", command);
+    return died;
+  };
+  const firstLeader = await dieIn("hold");
+  await shop.stop(firstLeader, "SIGKILL");
+  await shop.start(firstLeader);
 
-    // An instance dies when its step has had its effect, and before the result is stored.
-    const takeovers: string[] = [];
-    for (const step of ["charge", "refund", "ship"]) {
-      const end = step === "refund" ? "refunded" : "shipped";
-      const path = `${step}/${end}-${step}`;
-      provider.unanswered.add(path);
-      await buy(end, step);
-      const { node } = await vi.waitUntil(() => provider.calls(path)[0], soon);
-      const { leader } = await cluster.status();
-      const killedAtMs = performance.now();
-      await shop.stop(node, "SIGKILL");
-      const [again] = await Promise.all([vi.waitUntil(() => provider.calls(path)[1], soon), shop.start(node)]);
-      const takeoverMs = Math.round(again.atMs - killedAtMs);
-      takeovers.push(`${step} ${takeoverMs} ms (${node === leader ? "leader" : "follower"})`);
-      // The goal is 5 s. This leaves room for a busy machine, and is less than the timeout of the step.
-      expect(takeoverMs).toBeLessThan(25_000);
-    }
+  // An instance dies when its step has had its effect, and before the result is stored.
+  const takeovers: string[] = [];
+  for (const step of ["charge", "refund", "ship"]) {
+    const end = step === "refund" ? "refunded" : "shipped";
+    const path = `${step}/${end}-${step}`;
+    provider.unanswered.add(path);
+    await buy(end, step);
+    const { node } = await vi.waitUntil(() => provider.calls(path)[0], soon);
+    const { leader } = await cluster.status();
+    const killedAtMs = performance.now();
+    await shop.stop(node, "SIGKILL");
+    const [again] = await Promise.all([vi.waitUntil(() => provider.calls(path)[1], soon), shop.start(node)]);
+    const takeoverMs = Math.round(again.atMs - killedAtMs);
+    takeovers.push(`${step} ${takeoverMs} ms (${node === leader ? "leader" : "follower"})`);
+    // The goal is 5 s. This leaves room for a busy machine, and is less than the timeout of the step.
+    expect(takeoverMs).toBeLessThan(25_000);
+  }
 
-    // All die, while one run waits for its signal, and another one sleeps.
-    const [waiting, sleeping] = [await order("shipped", "waiting"), await order("shipped", "sleeping")];
-    await Promise.all([reaches(waiting, "signal"), decide(sleeping)]);
-    await reaches(sleeping, "sleep");
-    await dieIn("release");
-    await Promise.all(nodes.map((node) => shop.stop(node, "SIGKILL")));
-    await Promise.all(nodes.map((node) => shop.start(node)));
+  // All die, while one run waits for its signal, and another one sleeps.
+  const [waiting, sleeping] = [await order("shipped", "waiting"), await order("shipped", "sleeping")];
+  await Promise.all([reaches(waiting, "signal"), decide(sleeping)]);
+  await reaches(sleeping, "sleep");
+  await dieIn("release");
+  await Promise.all(nodes.map((node) => shop.stop(node, "SIGKILL")));
+  await Promise.all(nodes.map((node) => shop.start(node)));
 
-    for (const node of nodes) {
-      await shop.stop(node, "SIGTERM");
-      await shop.start(node, "second");
-    }
-    await Promise.all([decide(waiting), buy("shipped", "late")]);
-    isOpen = false;
-    await load;
+  for (const node of nodes) {
+    await shop.stop(node, "SIGTERM");
+    await shop.start(node, "second");
+  }
+  await Promise.all([decide(waiting), buy("shipped", "late")]);
+  isOpen = false;
+  await load;
 
-    const ended = { running: 0, waiting: 0, paused: 0, completed: orders.size, failed: 0, cancelled: 0 };
-    await expect.poll(() => checkout.counts(), soon).toEqual(ended);
-    for (const [id, end] of orders) {
-      const [charge, ship, refund] = ["charge", "ship", "refund"].map((step) => provider.effects(`${step}/${id}`));
-      const expected = { id, end, charge: 1, ship: Number(end === "shipped"), refund: Number(end === "refunded") };
-      expect({ id, end: (await checkout.get(id))?.result, charge, ship, refund }).toEqual(expected);
-    }
-    const sold = [...orders].filter(([, end]) => end === "shipped").map(([id]) => id);
-    expect((await cluster.clientOf(seats).taken()).toSorted()).toEqual(sold.toSorted());
-    // The run that has waited through the kills and the deploy kept its stored charge, and its old way.
-    expect(provider.calls(`charge/${waiting}`)).toHaveLength(1);
-    expect([waiting, "shipped-late"].map((id) => provider.effects(`invoice/${id}`))).toEqual([0, 1]);
+  const ended = { running: 0, waiting: 0, paused: 0, completed: orders.size, failed: 0, cancelled: 0 };
+  await expect.poll(() => checkout.counts(), soon).toEqual(ended);
+  for (const [id, end] of orders) {
+    const [charge, ship, refund] = ["charge", "ship", "refund"].map((step) => provider.effects(`${step}/${id}`));
+    const expected = { id, end, charge: 1, ship: Number(end === "shipped"), refund: Number(end === "refunded") };
+    expect({ id, end: (await checkout.get(id))?.result, charge, ship, refund }).toEqual(expected);
+  }
+  const sold = [...orders].filter(([, end]) => end === "shipped").map(([id]) => id);
+  expect((await cluster.clientOf(seats).taken()).toSorted()).toEqual(sold.toSorted());
+  // The run that has waited through the kills and the deploy kept its stored charge, and its old way.
+  expect(provider.calls(`charge/${waiting}`)).toHaveLength(1);
+  expect([waiting, "shipped-late"].map((id) => provider.effects(`invoice/${id}`))).toEqual([0, 1]);
 
-    await Promise.all(nodes.map((node) => shop.stop(node, "SIGTERM")));
-    const log = (await Promise.all(shop.instances.map((instance) => instance.ended))).map(({ stderr }) => stderr);
-    expect(log.join("")).not.toContain("another state");
-    await annotate(`${orders.size} orders; a step went on after kill -9: ${takeovers.join(", ")}`);
-  },
-);
+  await Promise.all(nodes.map((node) => shop.stop(node, "SIGTERM")));
+  const log = (await Promise.all(shop.instances.map((instance) => instance.ended))).map(({ stderr }) => stderr);
+  expect(log.join("")).not.toContain("another state");
+  await annotate(`${orders.size} orders; a step went on after kill -9: ${takeovers.join(", ")}`);
+});
