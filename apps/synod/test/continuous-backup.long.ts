@@ -8,7 +8,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { backedUpNode } from "./backed-up-node.ts";
 import { account } from "./paying-machine.ts";
 import { patiently } from "./peers.ts";
-import { newFolder, Program, run } from "./program.ts";
+import { newFolder, Program } from "./program.ts";
 import { runHere } from "./run-here.ts";
 
 const timeout = 300_000;

@@ -237,7 +237,6 @@ test("a command that needs real objects runs, as it did when it was logged", () 
       state.settings.max += 1;
       if (command === "clone") state.history.push(structuredClone(state.settings));
       if (command === "freeze") Object.freeze(state.history);
-      // oxlint-disable-next-line no-prototype-builtins
       if (command === "ask" && state.hasOwnProperty("history")) state.history.push({});
       if (command === "fail") throw new TypeError("no");
       return state;

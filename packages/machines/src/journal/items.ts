@@ -14,7 +14,7 @@
  *     reply     of no machine: client u32 | reply to u32 | session integer | sequence integer | acknowledged integer | reply
  */
 import type { PartsReader, RanRequest } from "@synod/replica/internal";
-import { ByteReader, ByteWriter } from "@synod/wire";
+import { ByteReader, type ByteWriter } from "@synod/wire";
 
 const kinds = [
   undefined,
