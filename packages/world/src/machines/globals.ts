@@ -15,11 +15,15 @@ const SimulatedDate = new Proxy(RealDate, {
 
 export function withGlobals<Result>(globals: Globals, work: () => Result): Result {
   const [before, Class] = [{ now: Date.now, random: Math.random }, Date];
+  const { stackTraceLimit } = Object(Error);
   set(globals, SimulatedDate);
+  // The reply to a failed call has its stack, which depends on paths and on the version of Node.
+  Object.assign(Error, { stackTraceLimit: 0 });
   try {
     return work();
   } finally {
     set(before, Class);
+    Object.assign(Error, { stackTraceLimit });
   }
 }
 
