@@ -26,7 +26,7 @@ export type { ErrorClasses } from "./defined/definition.ts";
 export { firstEntryOf, timeEntryFor, timeKind, writeTime, type TimeSource } from "./log-time.ts";
 export { inProgramOnly, setDefinitionLoader, variantOf, type DefinitionLoader } from "./defined/registry.ts";
 export { StoreWithMachines, type MachinesHost } from "./store-with-machines.ts";
-export { readValue as readPlainData, writeValue as writePlainData } from "./data/value-bytes.ts";
+export { copyOf, readValue as readPlainData, writeValue as writePlainData } from "./data/value-bytes.ts";
 export type { EarlierCodeOf } from "./migrations/earlier-code.ts";
 export { peerNames, type AnnouncedMember, type OfCluster } from "./records/peer-names.ts";
 export { markAsOf, markOf, revisionTimes, type TimeMark } from "./records/revision-times.ts";

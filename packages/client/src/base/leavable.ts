@@ -8,6 +8,8 @@ import { onAbort } from "./abort-listeners.ts";
 import { requireSignal } from "./admission.ts";
 
 const done = { done: true, value: undefined } as const;
+/** Without a reason, each abort would make an exception with a stack. */
+const left = new Error("the reader has left the iteration");
 
 /**
  * @param iterate produces the items, and stops waiting when its signal fires
@@ -26,7 +28,7 @@ export function leavable<Item>(
   const leave = (): void => {
     hasLeft = true;
     forget();
-    over.abort();
+    over.abort(left);
   };
   return {
     async next() {

@@ -7,8 +7,8 @@ import {
   readQueryReply,
   readyQuery,
 } from "@synod/machines/internal";
-import { readPlainData, writePlainData, type MachineDefinition, type Outcome } from "@synod/machines/internal";
-import { byteString, ByteReader, ByteWriter } from "@synod/wire/internal";
+import { copyOf, type MachineDefinition, type Outcome } from "@synod/machines/internal";
+import { byteString, ByteReader, type ByteWriter } from "@synod/wire/internal";
 import { lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { queryOptions, rejectUnknown, requireKnown } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
@@ -82,15 +82,13 @@ export class MachineCalls {
 
 /** The caller may change its input as soon as `subscribe` returns. */
 function copyOfInput(input: unknown): unknown {
-  const copy = new ByteWriter();
   try {
-    writePlainData(copy, input);
+    return copyOf(input);
   } catch (failure) {
     if (!(failure instanceof TypeError)) throw failure;
     // The first answer rejects with this error.
     return input;
   }
-  return readPlainData(new ByteReader(copy.view()));
 }
 
 export function answerOf(outcome: Outcome): unknown {

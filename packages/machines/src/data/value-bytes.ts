@@ -3,7 +3,7 @@
  *
  *     value     item | contents      (see `items.ts`)
  */
-import type { ByteReader, ByteWriter } from "@synod/wire";
+import { ByteReader, ByteWriter } from "@synod/wire";
 import { ItemReader, ItemWriter, writePrimitive } from "./items.ts";
 import { isObject, itemsOf, kindOf, type Kind } from "./plain-data.ts";
 
@@ -60,4 +60,29 @@ export function readValue(reader: ByteReader, more?: () => Uint8Array): unknown 
   const value = items.item();
   items.fillContainers();
   return value;
+}
+
+/** New memory for each small value would cost more than writing it. It is taken out while in use, because a getter may come here again. */
+let spare: { readonly writer: ByteWriter; readonly reader: ByteReader } | undefined;
+const maxSpareBytes = 64 * 1024;
+
+/** Passes the bytes that `write` writes to `read`. They are valid only during that call. */
+export function throughBytes<Result>(
+  write: (writer: ByteWriter) => void,
+  read: (reader: ByteReader) => Result,
+): Result {
+  const own = spare ?? { writer: new ByteWriter(), reader: new ByteReader(new Uint8Array(0)) };
+  const { writer, reader } = own;
+  spare = undefined;
+  writer.clear();
+  write(writer);
+  reader.reset(writer.memory, 0, writer.length);
+  const result = read(reader);
+  if (writer.memory.length <= maxSpareBytes) spare = own;
+  return result;
+}
+
+/** @throws TypeError if it is not plain data */
+export function copyOf(value: unknown): unknown {
+  return throughBytes((writer) => writeValue(writer, value), readValue);
 }

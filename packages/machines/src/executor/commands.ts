@@ -1,7 +1,6 @@
 /** Runs commands, and gives them their context. */
 import { RefusalError } from "@synod/replica/internal";
-import { ByteReader, ByteWriter } from "@synod/wire";
-import { readValue, writeValue } from "../data/value-bytes.ts";
+import { copyOf } from "../data/value-bytes.ts";
 import {
   callByName,
   setTimerOf,
@@ -164,11 +163,4 @@ function byCommand({ commands }: MachineDefinition, call: (name: string, input: 
   const functions: Record<string, (input: unknown) => unknown> = {};
   for (const name of Object.keys(commands)) functions[name] = (input) => call(name, input);
   return functions;
-}
-
-/** @throws TypeError if it is not plain data */
-export function copyOf(value: unknown): unknown {
-  const bytes = new ByteWriter(64);
-  writeValue(bytes, value);
-  return readValue(new ByteReader(bytes.view()));
 }

@@ -5,7 +5,7 @@
 import { beginRead, readCount } from "@synod/replica/internal";
 import { byteString, ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire/internal";
 import { Change } from "../data/change.ts";
-import { readValue } from "../data/value-bytes.ts";
+import { readValue, throughBytes } from "../data/value-bytes.ts";
 import { askedOnce, machineCallKind, readCallName, readyQuery, type CallName } from "./calls.ts";
 import type { Clock } from "./clock.ts";
 import { callFunction } from "./functions.ts";
@@ -178,10 +178,11 @@ export class Queries {
     const isValid = old?.data === data && old.changes === data.changes && nowMs < old.untilMs;
     let shared = isValid && (old.outcome !== undefined || old.id === query.known) ? old : undefined;
     if (shared === undefined) {
-      const writer = new ByteWriter(64);
       this.#hasReadTime = false;
-      this.#run(running, query, writer);
-      const outcome = writer.copy();
+      const outcome = throughBytes(
+        (writer) => this.#run(running, query, writer),
+        ({ source, endOffset }) => source.slice(0, endOffset),
+      );
       const isSame = isValid || (old?.outcome !== undefined && byteString(old.outcome) === byteString(outcome));
       const id = isSame ? old.id : 2 + Math.floor(this.#host.random() * 2 ** 52);
       const untilMs = this.#hasReadTime ? this.#host.nowMs() + timedMs : Infinity;

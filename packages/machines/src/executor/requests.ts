@@ -1,13 +1,13 @@
 /** Runs the requests of clients, and the timers that are due. */
 import { beginDone, EntryHeader, messageOf, RefusalError, utf8, utf8Text } from "@synod/replica/internal";
 import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
-import { readValue } from "../data/value-bytes.ts";
+import { copyOf, readValue } from "../data/value-bytes.ts";
 import { CallAborted } from "../defined/errors.ts";
 import { encodeData } from "../jobs/job-data.ts";
 import { queues, timerQueueOf } from "../jobs/queues.ts";
 import { writeReply } from "../journal/items.ts";
 import { machineCallKind, readCallName, type MachineCall } from "./calls.ts";
-import { copyOf, type Commands } from "./commands.ts";
+import type { Commands } from "./commands.ts";
 import type { Machines, Running } from "./machines.ts";
 import { writeAnswer, writeError } from "./outcome.ts";
 import { timerShare, type Quota } from "./quota.ts";

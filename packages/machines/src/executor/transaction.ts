@@ -60,13 +60,14 @@ export class Transaction {
   /** Passes the changes to the calling command. @throws TypeError like `prepare` */
   commitTo(outer: Transaction): void {
     const written = this.#changes.map((own) => {
-      const [below, writes] = [outer.#own(own.machine), new ByteWriter(64)];
-      if (below !== undefined) own.change.write(writes);
+      const below = outer.#own(own.machine);
+      const writes = below && new ByteWriter();
+      if (writes !== undefined) own.change.write(writes);
       return { own, below, writes };
     });
     for (const { own, below, writes } of written) {
       if (below === undefined) outer.#changes.push(own);
-      else if (writes.length > 0) applyWrites(viewsOf(below), new ByteReader(writes.view()));
+      else if (writes !== undefined && writes.length > 0) applyWrites(viewsOf(below), new ByteReader(writes.view()));
     }
   }
 
