@@ -5,7 +5,7 @@ import type { HostingParts } from "./hosting.ts";
 import { machineCast } from "./machine-cast.ts";
 
 /** The probability of each kind, if nothing else was drawn or asked for that its clients would replace. */
-const chance = 0.2;
+const [jobsChance, machinesChance] = [1 / 5, 1 / 8];
 
 const situations = {
   "batches-undone": "an executor loses its epoch before its batches are chosen",
@@ -28,8 +28,10 @@ export function newHostedProtocol(parts: Partial<HostingParts> = {}): MultiProto
       const asked = [machine, workload, locksAndWatches, leasesAndTransactions, earlierStore];
       if (asked.some((each) => each !== undefined) || setting.isMild || setting.longValues)
         return protocol.cast(setting);
-      if (!setting.membersChange && randomness.stream("jobs").chance(chance)) return jobCast(setting, [], parts);
-      return randomness.stream("executors").chance(chance) ? machineCast(setting, parts) : protocol.cast(setting);
+      if (!setting.membersChange && randomness.stream("jobs").chance(jobsChance)) return jobCast(setting, [], parts);
+      return randomness.stream("executors").chance(machinesChance)
+        ? machineCast(setting, parts)
+        : protocol.cast(setting);
     },
   };
 }
