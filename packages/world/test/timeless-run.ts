@@ -15,10 +15,11 @@ crypto.getRandomValues = forbidden("crypto.getRandomValues");
 for (const timer of ["setTimeout", "setInterval", "setImmediate", "queueMicrotask"] as const) {
   Object.defineProperty(globalThis, timer, { value: forbidden(timer) });
 }
+// The simulator replaces these while the code of a machine runs.
+Date.now = forbidden("Date.now");
 globalThis.Date = new Proxy(Date, {
-  construct: forbidden("new Date"),
+  construct: (date, given) => (given.length === 0 ? forbidden("new Date")() : Reflect.construct(date, given)),
   apply: forbidden("Date"),
-  get: (date, name) => (name === "now" ? forbidden("Date.now") : Reflect.get(date, name)),
 });
 
 const hashes = simulations.map(({ name: protocol }) => [1, 1].map((seed) => simulate({ protocol, seed }).hash));
