@@ -30,7 +30,7 @@ export type { Job, JobCounts, JobOptions, DeadLetter, Schedule, ScheduledRun, Sc
 // Workflows
 export type { Run, RunState, RunStatus, RunSummary, SignalSchemas, StartedRun, StartOptions } from "@synod/client";
 export type { ScheduleHandler, StepAttempt, StepKind, StepOptions, StepStatus } from "@synod/client";
-export type { Workflow, WorkflowOf, WorkflowOptions } from "@synod/client";
+export type { RunListOptions, Workflow, WorkflowOf, WorkflowOptions } from "@synod/client";
 export { RunCancelled, RunNotFound, StepTimeout } from "@synod/client";
 
 // Machines
@@ -39,6 +39,11 @@ export type { QueryContext } from "@synod/machines";
 export { jsonMachine, RefusalError, type JsonMachineOptions, type StateMachine } from "@synod/machines";
 export { jsonCodec } from "@synod/client";
 export type { ClientOf, MachineClient, MachineCodec } from "@synod/client";
+
+// Inspecting
+export type { Inspector, MachineSummary, QueueSummary, WorkflowSummary, ScheduleSummary } from "@synod/client";
+export type { LockSummary, LockClient, StateOptions, StatePage, StateEntry, StateKey } from "@synod/client";
+export type { ValueKind, ValueSummary } from "@synod/client";
 
 // Effect
 export { ClusterService, keyValueLayer } from "@synod/cluster";

@@ -79,3 +79,7 @@ export type { WorkflowOptions } from "./workflows/types.ts";
 export type { RunStatus, StartOptions, StepStatus, Workflow, WorkflowOf } from "./workflows/workflow.ts";
 export type { RunState, RunSummary, StepKind } from "@synod/machines/internal";
 export { RunCancelled, RunNotFound, StepTimeout } from "@synod/machines";
+export type { Inspector, LockClient, LockSummary, StateOptions } from "./inspection/inspector.ts";
+export type { MachineSummary, QueueSummary, ScheduleSummary, WorkflowSummary } from "@synod/machines/internal";
+export type { StateEntry, StateKey, StatePage, ValueKind, ValueSummary } from "@synod/machines/internal";
+export type { RunListOptions } from "./workflows/workflow.ts";

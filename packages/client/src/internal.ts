@@ -37,3 +37,6 @@ export { isWhole, readWhole } from "./key-value/whole-reply.ts";
 export { describeLease, listLeases } from "./key-value/lease-reads.ts";
 export { eachOf, promiseOf, resultOf } from "./base/routine.ts";
 export { recordOf, type RecordClient } from "./remote/records.ts";
+export { Inspector } from "./inspection/inspector.ts";
+export { fromReadableJson, toReadableJson, type ReadableJson } from "./inspection/readable-json.ts";
+export { NameNotFound } from "./inspection/name-not-found.ts";

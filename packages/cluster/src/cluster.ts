@@ -14,6 +14,7 @@ import {
   Connection,
   DecreeClient,
   KeyValue,
+  Inspector,
   KeyValueClient,
   LocalClients,
   MachineClient,
@@ -86,6 +87,7 @@ export class Cluster implements AsyncDisposable {
   readonly #members: Members;
   readonly #machines = new MachineClients(() => this.#connect());
   readonly #jobs = new JobClients(this.#machines, () => this.#connect());
+  readonly #inspector = new Inspector(this.#machines, { connect: () => this.#connect(), status: () => this.status() });
   /**
    * Contains the plain messages if the members store nothing on disk, and otherwise only the positions of the readers.
    */
@@ -264,6 +266,11 @@ export class Cluster implements AsyncDisposable {
    */
   get workflow(): WorkflowOf {
     return this.#jobs.workflow;
+  }
+
+  /** Looks into machines, queues, schedules, workflows and locks, without their code. */
+  inspect(): Inspector {
+    return this.#inspector;
   }
 
   /**

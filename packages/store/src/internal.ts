@@ -25,3 +25,4 @@ export { readHistoryTogether, sharedStart } from "./watches/history.ts";
 export { restoredParts } from "./backup.ts";
 export type { PageQuery } from "./format/transactions.ts";
 export { encodeIfAccounts } from "./format/if-accounts.ts";
+export { encodePlaces, readPlaces } from "./format/locks.ts";

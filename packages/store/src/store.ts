@@ -250,6 +250,8 @@ export class Store implements KeyWrites {
         return this.#leases.pageKeys(query, reply, nowMs);
       case queryKind.lock:
         return this.#locks.look(query, reply, recent);
+      case queryKind.places:
+        return this.#locks.list(query, reply);
       case queryKind.leases:
         return this.#leases.list(query, reply);
       case queryKind.laterLeases:

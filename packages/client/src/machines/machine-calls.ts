@@ -17,11 +17,14 @@ import type { Session } from "../session/session.ts";
 
 export type MachineSession = Pick<Session, "command" | "query">;
 
+/** What a caller must know of a machine. */
+export type CalledMachine = Pick<MachineDefinition, "name" | "version" | "errors">;
+
 export class MachineCalls {
-  readonly #machine: MachineDefinition;
+  readonly #machine: CalledMachine;
   readonly #session: MachineSession;
 
-  constructor(machine: MachineDefinition, session: MachineSession) {
+  constructor(machine: CalledMachine, session: MachineSession) {
     this.#machine = machine;
     this.#session = session;
   }

@@ -36,6 +36,11 @@ export class MachineClients {
     return calls;
   }
 
+  /** For a caller without the definition. Any version will do, and errors have no classes. */
+  callsByName(name: string): MachineCalls {
+    return new MachineCalls({ name, version: 1, errors: {} }, this.#connected());
+  }
+
   /** Deletes the state and timers of a machine whose code the nodes no longer have. Resolves with false if it has none. */
   async remove(name: string, options?: CallOptions): Promise<boolean> {
     requireText("name", name);

@@ -13,6 +13,7 @@ import type { AttachedClient, ClientPlace } from "../base/client-base.ts";
 import { ChangeRefused, NotPermitted } from "../errors.ts";
 import { KeyValueClient } from "../key-value/key-value.ts";
 import { leavable } from "../base/leavable.ts";
+import { Inspector } from "../inspection/inspector.ts";
 import { JobClients } from "../jobs/job-clients.ts";
 import type { Queue, QueueOptions } from "../jobs/queue.ts";
 import type { Schedule, ScheduleHandler, ScheduleOptions } from "../jobs/schedule.ts";
@@ -108,6 +109,10 @@ export class RemoteCluster implements AsyncDisposable {
   readonly #messages = new MessageMemory(0);
   readonly #machines = new MachineClients(() => this.#connection());
   readonly #jobs = new JobClients(this.#machines, () => this.#connection());
+  readonly #inspector = new Inspector(this.#machines, {
+    connect: () => this.#connection(),
+    status: () => this.status(),
+  });
   /** Resolves once the last client has left; undefined until the close begins. */
   #closed: PromiseWithResolvers<void> | undefined;
 
@@ -205,6 +210,11 @@ export class RemoteCluster implements AsyncDisposable {
    */
   get workflow(): WorkflowOf {
     return this.#jobs.workflow;
+  }
+
+  /** Looks into machines, queues, schedules, workflows and locks, without their code. */
+  inspect(): Inspector {
+    return this.#inspector;
   }
 
   /** A client of the state machine that the cluster runs, with the codec of its commands. */

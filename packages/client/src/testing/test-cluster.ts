@@ -11,6 +11,7 @@ import { setImmediate } from "node:timers";
 import type { CallOptions } from "../base/admission.ts";
 import { requireKnown } from "../base/known-options.ts";
 import { Closed } from "../errors.ts";
+import { Inspector } from "../inspection/inspector.ts";
 import { JobClients } from "../jobs/job-clients.ts";
 import type { Queue, QueueOptions } from "../jobs/queue.ts";
 import type { Schedule, ScheduleHandler, ScheduleOptions } from "../jobs/schedule.ts";
@@ -110,6 +111,11 @@ export class TestCluster implements AsyncDisposable {
 
   get workflow(): WorkflowOf {
     return this.#jobs.workflow;
+  }
+
+  /** It has no locks and no nodes. */
+  inspect(): Inspector {
+    return new Inspector(this.#machines);
   }
 
   removeMachine(name: string, options?: CallOptions): Promise<boolean> {

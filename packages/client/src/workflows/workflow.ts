@@ -53,6 +53,12 @@ export interface RunStatus<Input = unknown, Result = unknown> extends RunSummary
   readonly waitsFor: readonly StepStatus[];
 }
 
+export interface RunListOptions extends QueryOptions {
+  /** All states by default. */
+  readonly state?: RunState | undefined;
+  readonly isNewestFirst?: boolean | undefined;
+}
+
 export interface WorkflowOf {
   /** Defines a workflow. This instance works on its runs until the workflow or the cluster is closed. */
   <Data, Result, Input = Data, Signals extends SignalSchemas = SignalSchemas>(
@@ -163,14 +169,15 @@ export class Workflow<
     return { id, state, startedAt, endedAt, error, input, result, steps, waitsFor };
   }
 
-  /** The runs in one state or in all, beginning with the oldest. It reads them in pages, and lists none twice. */
-  list(options: QueryOptions & { readonly state?: RunState | undefined } = {}): AsyncGenerator<RunSummary, void> {
-    requireKnown("list", options, { ...queryOptions, state: true });
-    const { state, ...query } = options;
+  /** The runs in one state or in all, by default beginning with the oldest. It reads them in pages, and lists none twice. */
+  list(options: RunListOptions = {}): AsyncGenerator<RunSummary, void> {
+    requireKnown("list", options, { ...queryOptions, state: true, isNewestFirst: true });
+    const { state, isNewestFirst, ...query } = options;
     if (state !== undefined && !states.includes(state)) {
       throw new RangeError(`state: expected one of ${states.join(", ")}, got ${state}`);
     }
-    return leavable((signal) => this.#list(state === undefined ? states : [state], { ...query, signal }), query.signal);
+    const wanted = { states: state === undefined ? states : [state], isNewestFirst };
+    return leavable((signal) => this.#list(wanted, { ...query, signal }), query.signal);
   }
 
   /** The number of runs in each state. */
@@ -206,17 +213,18 @@ export class Workflow<
   }
 
   async *#list(
-    wanted: readonly RunState[],
+    wanted: { readonly states: readonly RunState[]; readonly isNewestFirst: boolean | undefined },
     options: QueryOptions & { signal: AbortSignal },
   ): AsyncGenerator<RunSummary, void> {
-    for (let from: number | undefined = 0; from !== undefined;) {
-      const page: RunList = await this.#client.list({ workflow: this.name, states: wanted, from }, options);
+    let from: number | undefined;
+    do {
+      const page: RunList = await this.#client.list({ workflow: this.name, ...wanted, from }, options);
       for (const run of page.runs) {
         requireWanted(options.signal);
         yield run;
       }
       from = page.next;
-    }
+    } while (from !== undefined);
   }
 }
 

@@ -11,7 +11,7 @@ import type { Need } from "./calls.ts";
 import { Clock } from "./clock.ts";
 import { Commands } from "./commands.ts";
 import { Machines, type Running } from "./machines.ts";
-import { Queries, readAsked } from "./queries.ts";
+import { needsCode, Queries, readAsked } from "./queries.ts";
 import { Quota } from "./quota.ts";
 import { isCommand, readRequest, Requests } from "./requests.ts";
 import { Steps } from "./steps.ts";
@@ -70,7 +70,7 @@ export class Executor {
     const timerAtMs = mayRun ? this.#runTimers() : isInCharge ? this.#host.nowMs() + lackingMs : Infinity;
     const reads = this.#slice(turn.reads, (read) => {
       const asked = readAsked(read);
-      if (asked !== undefined && isInCharge && !this.#hasCode(asked.queries)) return false;
+      if (asked !== undefined && isInCharge && !this.#hasCode(asked.queries.filter(needsCode))) return false;
       if (asked !== undefined) this.#queries.ask(asked);
       return true;
     });

@@ -3,7 +3,7 @@ import { partBytes } from "@synod/replica/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { readValue, ValueWriter } from "../data/value-bytes.ts";
 import { applyWrites } from "../data/writes.ts";
-import { beginItem, writeItem, writeSummary } from "../journal/items.ts";
+import { beginItem, writeItem, writeSummary, type Summary } from "../journal/items.ts";
 import { TimerHeap, type Timers } from "./timer-heap.ts";
 
 export type Roots = readonly [state: object, timers: Timers];
@@ -51,6 +51,10 @@ export class Machine {
     return this.#rebase !== undefined;
   }
 
+  get summary(): Summary {
+    return { version: this.version, sizeBytes: this.sizeBytes, timers: this.roots[1].byId.size };
+  }
+
   /** Applies writes that the journal has. */
   follow(writes: Uint8Array): void {
     this.#journal.writesBytes += writes.length;
@@ -82,11 +86,7 @@ export class Machine {
   }
 
   summarize(batch: ByteWriter): void {
-    writeSummary(batch, this.name, {
-      version: this.version,
-      sizeBytes: this.sizeBytes,
-      timers: this.roots[1].byId.size,
-    });
+    writeSummary(batch, this.name, this.summary);
   }
 
   #apply(records: ByteReader): void {

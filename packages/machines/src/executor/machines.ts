@@ -5,6 +5,7 @@ import { ValueWriter } from "../data/value-bytes.ts";
 import type { MachineDefinition } from "../defined/definition.ts";
 import { beginItem, readSummary, writeItem, type Item, type Summary } from "../journal/items.ts";
 import type { Need } from "./calls.ts";
+import { ForeignMachine } from "./foreign-machine.ts";
 import { Machine, type Roots } from "./machine.ts";
 import { firstRoots, migratedRoots } from "./migration.ts";
 import type { Steps } from "./steps.ts";
@@ -25,7 +26,7 @@ export class Machines {
   readonly #failures = new Map<string, string>();
   readonly #loaded = new Map<string, Machine>();
   /** The machines whose code this node lacks. */
-  readonly #foreign = new Map<string, Summary>();
+  readonly #foreign = new Map<string, ForeignMachine>();
   readonly #running = new Map<string, Running>();
 
   /** Only the executor in charge may let a machine begin or migrate. */
@@ -50,17 +51,17 @@ export class Machines {
   get sizeBytes(): number {
     let sum = 0;
     for (const { sizeBytes } of this.#loaded.values()) sum += sizeBytes;
-    for (const { sizeBytes } of this.#foreign.values()) sum += sizeBytes;
+    for (const { summary } of this.#foreign.values()) sum += summary.sizeBytes;
     return sum;
   }
 
   /** The machines that newer code has migrated, or whose timers wait for code that this node lacks. */
   get outdated(): readonly Need[] {
     const newer = [...this.#loaded.values()].filter(({ name, version }) => !this.has({ machine: name, version }));
-    const timed = [...this.#foreign].filter(([, { timers }]) => timers > 0);
+    const timed = [...this.#foreign].filter(([, { summary }]) => summary.timers > 0);
     return [
       ...newer.map(({ name, version }) => ({ machine: name, version })),
-      ...timed.map(([machine, { version }]) => ({ machine, version })),
+      ...timed.map(([machine, { summary }]) => ({ machine, version: summary.version })),
     ];
   }
 
@@ -68,20 +69,42 @@ export class Machines {
     return this.#loaded.get(name);
   }
 
+  /** The machines that have data or code. */
+  get names(): ReadonlySet<string> {
+    return new Set([...this.#code.keys(), ...this.#loaded.keys(), ...this.#foreign.keys()]);
+  }
+
+  codeOf(name: string): MachineDefinition | undefined {
+    return this.#code.get(name);
+  }
+
+  /** Undefined if the machine has not begun. */
+  summaryOf(name: string): Summary | undefined {
+    return (this.#loaded.get(name) ?? this.#foreign.get(name))?.summary;
+  }
+
+  /** The state as it is stored, with or without its code. A machine that has not begun does so. */
+  stateOf(name: string): object | undefined {
+    if (this.summaryOf(name) === undefined) this.prepare({ machine: name, version: 0 });
+    return (this.#loaded.get(name) ?? this.#foreign.get(name)?.load())?.roots[0];
+  }
+
   clear(): void {
     for (const each of [this.#loaded, this.#foreign, this.#running]) each.clear();
   }
 
   /** Applies an item that another executor has written. Pieces of a base would only repeat what it has. */
-  follow({ kind, machine: name, body }: Item): void {
+  follow(item: Item): void {
+    const { kind, machine: name, body } = item;
     if (kind === "base" || kind === "remove") this.#forget(name);
     if (kind === "base" && this.#code.has(name)) this.#loaded.set(name, new Machine(name, body));
+    else if (kind === "base") this.#foreign.set(name, new ForeignMachine(name, body));
     const data = this.#loaded.get(name);
-    if (kind === "writes") data?.follow(body);
+    if (data === undefined) return this.#foreign.get(name)?.follow(item);
+    if (kind === "writes") data.follow(body);
     if (kind !== "summary") return;
-    const { version, sizeBytes, timers } = readSummary(body);
-    if (data === undefined) this.#foreign.set(name, { version, sizeBytes, timers });
-    else Object.assign(data, { version, sizeBytes });
+    const { version, sizeBytes } = readSummary(body);
+    Object.assign(data, { version, sizeBytes });
   }
 
   /** The machine, if it can run a call without beginning or migrating. */
@@ -99,7 +122,7 @@ export class Machines {
     if (this.find(need) !== undefined) return undefined;
     const { machine } = need;
     const [code, old] = [this.#code.get(machine), this.#loaded.get(machine)];
-    const version = Math.max(need.version, (old ?? this.#foreign.get(machine))?.version ?? 0);
+    const version = Math.max(need.version, (old ?? this.#foreign.get(machine)?.summary)?.version ?? 0);
     if (code === undefined || code.version < version) return { machine, version };
     this.#begin(code, old);
     return this.prepare(need);

@@ -15,7 +15,7 @@ export function writeAnswer(reply: ByteWriter, answer: unknown): void {
 }
 
 /** @throws RefusalError if that is what was thrown, or if it is too large */
-export function writeError(reply: ByteWriter, thrown: unknown, { errors }: MachineDefinition): void {
+export function writeError(reply: ByteWriter, thrown: unknown, { errors }: Pick<MachineDefinition, "errors">): void {
   if (thrown instanceof RefusalError) throw thrown;
   const start = reply.length;
   reply.u8(outcomeKind.error);

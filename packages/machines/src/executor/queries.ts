@@ -6,6 +6,7 @@ import { beginRead, readCount } from "@synod/replica/internal";
 import { byteString, ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire/internal";
 import { Change } from "../data/change.ts";
 import { readValue, throughBytes } from "../data/value-bytes.ts";
+import { Inspection, inspectionName } from "../inspection/inspection.ts";
 import { askedOnce, machineCallKind, readCallName, readyQuery, type CallName } from "./calls.ts";
 import type { Clock } from "./clock.ts";
 import { callFunction } from "./functions.ts";
@@ -39,6 +40,10 @@ export interface Asked {
   readonly sequence: number;
   readonly isUrgent: boolean;
   readonly queries: readonly Query[];
+}
+
+export function needsCode({ machine }: Query): boolean {
+  return machine !== inspectionName;
 }
 
 /** Undefined if the bytes are invalid. */
@@ -84,6 +89,7 @@ interface Shared {
 
 export class Queries {
   readonly #machines: Machines;
+  readonly #inspection: Inspection;
   readonly #steps: Steps;
   readonly #clock: Clock;
   readonly #host: ExecutorHost;
@@ -101,6 +107,7 @@ export class Queries {
 
   constructor(machines: Machines, steps: Steps, clock: Clock, host: ExecutorHost) {
     this.#machines = machines;
+    this.#inspection = new Inspection(machines, host.heapBytes);
     this.#steps = steps;
     this.#clock = clock;
     this.#host = host;
@@ -162,6 +169,7 @@ export class Queries {
     if (!answers) return;
     for (const query of queries) {
       replyWith(reply, () => {
+        if (!needsCode(query)) return this.#inspect(query, reply);
         const running = this.#machines.require(query);
         const shared = query.known === askedOnce ? undefined : this.#sharedAnswer(running, query);
         reply.integer(shared?.id ?? askedOnce);
@@ -170,6 +178,17 @@ export class Queries {
       });
     }
     this.#answers.push({ client, reply: reply.view() });
+  }
+
+  #inspect({ name, bytes, inputAt }: Query, reply: ByteWriter): void {
+    reply.integer(askedOnce);
+    const start = reply.length;
+    try {
+      writeAnswer(reply, this.#inspection.answer(name, readValue(new ByteReader(bytes, inputAt))));
+    } catch (thrown) {
+      reply.truncate(start);
+      writeError(reply, thrown, { errors: {} });
+    }
   }
 
   /** It has the outcome, unless the query knows that. */

@@ -1,7 +1,9 @@
 /** What programs can read about the jobs of a queue. */
+import { pageByName, type NamePage } from "../inspection/name-pages.ts";
 import { jobLimits, requireWhole } from "./limits.ts";
 import type { Line } from "./line.ts";
-import { newQueue, sizeOf, type Queues, type Stage, type StoredJob, type StoredQueue } from "./queue-state.ts";
+import { firstOf, newQueue, runQueueOf, sizeOf } from "./queue-state.ts";
+import type { Queues, Stage, StoredJob, StoredQueue } from "./queue-state.ts";
 
 export interface ListedJob extends Readonly<Pick<StoredJob, "id" | "data" | "stage" | "attempt" | "error">> {
   readonly key: string | undefined;
@@ -22,10 +24,31 @@ export interface JobPage {
   readonly next: number | undefined;
 }
 
+type Counts = Readonly<Record<"waiting" | "delayed" | "active" | "dead", number>>;
+
+export interface QueueSummary extends Counts {
+  readonly name: string;
+  /** How long the next job has waited for a worker. Undefined if there is none, or an earlier release has stored it. */
+  readonly oldestWaitingMs: number | undefined;
+}
+
 type Placed = readonly [place: number, job: StoredJob | undefined];
 
 export function listed({ id, data, stage, attempt, error, turn }: StoredJob): ListedJob {
   return { id, data, stage, attempt, error, key: turn?.key };
+}
+
+export function countsOf({ counts: { blocked, waiting, delayed, active, dead } }: StoredQueue): Counts {
+  return { waiting: waiting + blocked, delayed, active, dead };
+}
+
+/** The queues of runs belong to their workflows, and are left out. */
+export function summaries({ byName }: Queues, after: string, nowMs: number): NamePage<QueueSummary> {
+  return pageByName(byName, after, (name, queue) => {
+    if (name.startsWith(runQueueOf(""))) return undefined;
+    const since = firstOf(queue, queue.waiting)?.waitsSince;
+    return { name, ...countsOf(queue), oldestWaitingMs: since === undefined ? undefined : nowMs - since };
+  });
 }
 
 export function page(state: Queues, { queue: name, stage, from = Number.MIN_SAFE_INTEGER }: JobPageRequest): JobPage {

@@ -28,6 +28,8 @@ export interface StoredJob {
   stage: Stage;
   /** Its hold if it is active, and otherwise its position in the line of its stage. */
   place: number;
+  /** When it last began to wait for a worker, in milliseconds since 1970. Versions before 3 did not store that. */
+  waitsSince?: number;
   /** Set while it is delayed or completed. */
   timer?: number;
   /** Why its last attempt has failed, if it is dead; otherwise empty. */
@@ -235,7 +237,10 @@ export class Steps {
   }
 
   #enqueue(job: StoredJob, delayMs: number): void {
-    if (delayMs === 0) return this.#enter(job, "waiting", append(this.queue.waiting, job.id));
+    if (delayMs === 0) {
+      job.waitsSince = this.#context.now;
+      return this.#enter(job, "waiting", append(this.queue.waiting, job.id));
+    }
     job.timer = this.#context.after(delayMs).wake({ queue: this.queue.name, id: job.id });
     this.#enter(job, "delayed", append(this.queue.delayed, job.id));
   }

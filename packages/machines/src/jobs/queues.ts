@@ -1,7 +1,7 @@
 /** The machine of all job queues of a cluster. */
 import { defineMachine, setTimerOf } from "../defined/definition.ts";
 import { decodeData } from "./job-data.ts";
-import { listed, page } from "./job-lists.ts";
+import { countsOf, listed, page, summaries } from "./job-lists.ts";
 import { jobLimits, QueueFull, requireText, requireWhole } from "./limits.ts";
 import type { JobSettings, NewJob } from "./new-job.ts";
 import { firstOf, fromVersion1, newQueue, Steps, type Lease, type QueueContext, type Queues } from "./queue-state.ts";
@@ -49,8 +49,8 @@ export interface Assignment {
 
 export const queues = defineMachine(import.meta, {
   name: "synod/queues",
-  version: 2,
-  migrate: fromVersion1,
+  version: 3,
+  migrate: (old: Queues, from) => (from === 1 ? fromVersion1(old) : old),
   initial: (): Queues => ({ byName: new Map(), jobs: 0, sizeBytes: 0 }),
   errors: { QueueFull },
   commands: {
@@ -79,10 +79,8 @@ export const queues = defineMachine(import.meta, {
     buryTimer,
   },
   queries: {
-    counts(state, name: string) {
-      const { blocked, waiting, delayed, active, dead } = (state.byName.get(name) ?? newQueue(name)).counts;
-      return { waiting: waiting + blocked, delayed, active, dead };
-    },
+    counts: (state, name: string) => countsOf(state.byName.get(name) ?? newQueue(name)),
+    summaries: (state, after: string, { now }) => summaries(state, after, now),
     hasWaiting: (state, name: string) => (state.byName.get(name)?.counts.waiting ?? 0) > 0,
     job(state, { queue, id }: JobName) {
       const job = state.byName.get(queue)?.jobs.get(id);

@@ -7,6 +7,7 @@
  * the cluster's clock, and the first `plan` counts.
  */
 import { defineMachine, type CommandContext } from "../defined/definition.ts";
+import { pageByName } from "../inspection/name-pages.ts";
 import { jobLimits, requireText, requireWhole } from "./limits.ts";
 
 /** Times are in milliseconds since 1970. */
@@ -15,6 +16,10 @@ export interface ScheduleStatus {
   stage: "unplanned" | "planned" | "due";
   /** The time of the next run; while that is unplanned, the time that it must follow. */
   at: number;
+}
+
+export interface ScheduleSummary extends Readonly<ScheduleStatus> {
+  readonly name: string;
 }
 
 type Schedules = Map<string, ScheduleStatus & { timer: number }>;
@@ -69,6 +74,8 @@ export const schedules = defineMachine(import.meta, {
     },
   },
   queries: {
+    summaries: (state, after: string) =>
+      pageByName(state, after, (name, { rule, stage, at }): ScheduleSummary => ({ name, rule, stage, at })),
     status(state, name: string): ScheduleStatus | undefined {
       const schedule = state.get(name);
       return schedule && { rule: schedule.rule, stage: schedule.stage, at: schedule.at };

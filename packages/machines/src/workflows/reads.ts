@@ -14,6 +14,12 @@ export interface RunSummary {
   readonly error: string | undefined;
 }
 
+export interface WorkflowSummary {
+  readonly name: string;
+  /** The number of runs in each state. */
+  readonly counts: Readonly<Record<RunState, number>>;
+}
+
 export interface RunPage
   extends RunSummary, Readonly<Pick<StoredRun, "token" | "job" | "revision" | "input" | "outcome">> {
   /** See `decodeEntry`. */
@@ -67,24 +73,28 @@ export function arrivalsOf({ arrived, open }: StoredRun): Arrival[] {
 export interface ListRequest {
   readonly workflow: string;
   readonly states: readonly RunState[];
-  readonly from: number;
+  /** The `next` of the page before; undefined for the first one. */
+  readonly from?: number | undefined;
+  readonly isNewestFirst?: boolean | undefined;
 }
 
-export function list(all: Workflows, { workflow: name, states, from }: ListRequest): RunList {
+export function list(all: Workflows, { workflow: name, ...request }: ListRequest): RunList {
   const workflow = all.get(name);
-  const { runs, next } = workflow === undefined ? { runs: [], next: undefined } : runsFrom(workflow, states, from);
-  return { runs: runs.map(summaryOf).toSorted((one, other) => one.startedAt - other.startedAt), next };
+  const { runs, next } = workflow === undefined ? { runs: [], next: undefined } : runsFrom(workflow, request);
+  const sorted = runs.map(summaryOf).toSorted((one, other) => one.startedAt - other.startedAt);
+  return { runs: request.isNewestFirst === true ? sorted.toReversed() : sorted, next };
 }
 
 export function runsFrom(
   workflow: StoredWorkflow,
-  states: readonly RunState[],
-  from: number,
+  { states, from, isNewestFirst }: Omit<ListRequest, "workflow">,
 ): { readonly runs: readonly StoredRun[]; readonly next: number | undefined } {
   const lists = [...new Set(states)].map((state) => workflow.groups[state]);
-  const groups = new Set(lists.flatMap((each) => [...each.keys()]).filter((group) => group >= from));
+  const inOrder = (one: number, other: number): number => (isNewestFirst === true ? other - one : one - other);
+  const isLeft = (group: number): boolean => from === undefined || inOrder(from, group) <= 0;
+  const groups = new Set(lists.flatMap((each) => [...each.keys()]).filter(isLeft));
   const runs: StoredRun[] = [];
-  for (const group of [...groups].toSorted((one, other) => one - other)) {
+  for (const group of [...groups].toSorted(inOrder)) {
     if (runs.length >= minListed) return { runs, next: group };
     const ids = lists.flatMap((each) => [...(each.get(group) ?? [])]);
     runs.push(...ids.flatMap((id) => workflow.runs.get(id) ?? []));

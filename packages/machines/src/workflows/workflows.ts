@@ -1,5 +1,6 @@
 /** The machine of all workflows of a cluster. It stores the runs, and instances run their functions. */
 import { defineMachine } from "../defined/definition.ts";
+import { pageByName } from "../inspection/name-pages.ts";
 import { decodeData } from "../jobs/job-data.ts";
 import { requireText, requireWhole } from "../jobs/limits.ts";
 import { runQueueOf } from "../jobs/queue-state.ts";
@@ -7,7 +8,7 @@ import { queues } from "../jobs/queues.ts";
 import { notFound, RunCancelled } from "./errors.ts";
 import { decodeEntry, failureOf, partsOfKey, type RunName, type StepOutcome } from "./journal.ts";
 import { workflowLimits } from "./limits.ts";
-import { list, read, runsFrom } from "./reads.ts";
+import { list, read, runsFrom, type WorkflowSummary } from "./reads.ts";
 import { advance, finish, outcomeWhenDue, pauseAborted } from "./reports.ts";
 import { Life, newWorkflow, workflowOf } from "./run-state.ts";
 import type { StoredRun, WorkflowContext, Workflows } from "./run-state.ts";
@@ -41,6 +42,8 @@ export const workflows = defineMachine(import.meta, {
     read,
     list,
     counts: (all, name: string) => (all.get(name) ?? newWorkflow(name)).counts,
+    summaries: (all, after: string) =>
+      pageByName(all, after, (name, { counts }): WorkflowSummary => ({ name, counts })),
     alerts: (all, name: string) => (all.get(name) ?? newWorkflow(name)).alerts,
     outcome(all, { workflow, id }: RunName): StepOutcome | undefined {
       const run = all.get(workflow)?.runs.get(id);
@@ -148,7 +151,7 @@ function resumePaused(
   { workflow, from }: { readonly workflow: string; readonly from: number },
   context: WorkflowContext,
 ): void {
-  const { runs, next } = runsFrom(workflowOf(all, workflow), ["paused"], from);
+  const { runs, next } = runsFrom(workflowOf(all, workflow), { states: ["paused"], from });
   for (const run of runs) {
     run.pauses = 0;
     Life.of(all, { workflow, id: run.id }, context)?.resume();

@@ -79,6 +79,7 @@ export const queryKind = {
   leaseKeys: 29,
   laterLeases: 35,
   lock: 43,
+  places: 53,
   ifAccounts: commandKind.ifAccounts,
 } as const;
 export const replyKind = {
@@ -101,6 +102,7 @@ export const replyKind = {
   accountsWritten: 18,
   imported: 19,
   lock: 20,
+  places: 21,
 } as const;
 
 /** The next command to examine: its slot, and its position in the slot. */

@@ -10,6 +10,10 @@
  *     reply          kind u8 | clock, token: an integer each | 0 or 1: there is news | 0 or 1: a place follows | place
  *     place          id, token, renewal, size, milliseconds to live: an integer each | holder
  *     holder         u32: 0, or 1 if a text follows | text
+ *
+ * The query `places` lists the places of all locks: kind u8 | the position of the first one integer
+ *
+ *     reply          kind u8 | for each place: 1 u8, name of its lock bytes, place | 0 u8 | 0 or 1: more follow
  */
 import { utf8Bytes, utf8Text } from "@synod/replica/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
@@ -98,6 +102,42 @@ export function readLockReply(reply: ByteReader): LockReply {
   expectReply(reply, "lock");
   const [clock, token, hasNews] = [reply.integer("clock"), reply.integer("token"), reply.flag("has news")];
   return { clock, token, hasNews, front: reply.flag("has a place") ? readPlace(reply) : undefined };
+}
+
+export interface PlacePage {
+  readonly places: readonly (Place & { readonly name: string })[];
+  readonly hasMore: boolean;
+}
+
+const pageBytes = 256 * 1024;
+
+export function encodePlaces(query: ByteWriter, from: number): void {
+  query.u8(queryKind.places);
+  query.integer(from);
+}
+
+/** @param places with their names as byte strings */
+export function writePlaces(reply: ByteWriter, places: Iterable<Place & { readonly name: string }>): void {
+  const end = reply.length + pageBytes;
+  let hasMore = false;
+  reply.u8(replyKind.places);
+  for (const place of places) {
+    hasMore = reply.length >= end;
+    if (hasMore) break;
+    reply.u8(1);
+    reply.text(place.name);
+    writePlace(reply, place);
+  }
+  reply.u8(0);
+  reply.u8(hasMore ? 1 : 0);
+}
+
+/** @throws StoreError, DecodeError */
+export function readPlaces(reply: ByteReader): PlacePage {
+  expectReply(reply, "places");
+  const places: PlacePage["places"][number][] = [];
+  while (reply.flag("has a place")) places.push({ name: utf8Text(reply.text("name")), ...readPlace(reply) });
+  return { places, hasMore: reply.flag("has more") };
 }
 
 /** A call, a reply or a snapshot. */

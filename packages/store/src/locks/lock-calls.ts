@@ -1,11 +1,11 @@
 /**
- * The commands and the query of locks. A place ends when somebody has seen no renewal for its time, and proposes that: the leader's
+ * The commands and the queries of locks. A place ends when somebody has seen no renewal for its time, and proposes that: the leader's
  * replica, or a client that waits for it. So locks also work with protocols that have no leader.
  */
 import type { DueCommand, DueHost, Recent } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { commandKind } from "../format/key-value.ts";
-import { clockMargin, lockCalls, readTerms, writeLockReply, type PlaceTerms } from "../format/locks.ts";
+import { clockMargin, lockCalls, readTerms, writeLockReply, writePlaces, type PlaceTerms } from "../format/locks.ts";
 import { takeEarlierHolders } from "../migrations/earlier-locks.ts";
 import type { Revisions } from "../revisions/revisions.ts";
 import { placeBytes, type Locks } from "./locks.ts";
@@ -45,6 +45,12 @@ export class LockCalls {
     const hasNews = clock > seen && (front?.renewal ?? 0) !== renewal && (id === 0 || id === queue?.firstWaiting?.id);
     writeLockReply(reply, { clock, token: queue?.get(id)?.token ?? 0, hasNews, front });
     if (mayWait && !hasNews) recent.wait(partOf(name, id), true);
+  }
+
+  list(query: ByteReader, reply: ByteWriter): void {
+    const from = query.integer("position");
+    query.end("places");
+    writePlaces(reply, this.#locks.placesFrom(from));
   }
 
   /** A change wakes the observers of a lock, but only the first of its waiting clients. */

@@ -55,6 +55,16 @@ export class Locks {
     return false;
   }
 
+  /** The places of all locks, without the first ones. */
+  *placesFrom(position: number): Generator<StoredPlace, void> {
+    let skipped = position;
+    for (const queue of this.queues.values()) {
+      const count = queue.holders.size + queue.waiting.size;
+      if (skipped < count) yield* queue.places.slice(Math.max(0, skipped));
+      skipped -= count;
+    }
+  }
+
   /** Adds a place, or replaces the one with its id. A client that still waits keeps its position. */
   set(name: string, { id, token, renewal, size, ttlMs, holder }: Place): void {
     const queue = this.queues.get(name) ?? new Queue();

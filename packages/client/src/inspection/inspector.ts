@@ -1,0 +1,157 @@
+/** What an operator can see of a cluster without the code of its users. */
+import { inspectionName, queues, requireText, schedules, workflows } from "@synod/machines/internal";
+import type { MachineSummary, NamePage, QueueSummary, ScheduleSummary } from "@synod/machines/internal";
+import type { StatePage, StateRequest, WorkflowSummary } from "@synod/machines/internal";
+import { encodePlaces, readPlaces, type Place } from "@synod/store/internal";
+import type { QueryOptions } from "../base/admission.ts";
+import { queryOptions, requireKnown } from "../base/known-options.ts";
+import type { MachineClients } from "../machines/machine-clients.ts";
+import type { Connection } from "../session/connection.ts";
+import type { ClusterStatus } from "../status.ts";
+import { NameNotFound } from "./name-not-found.ts";
+
+export interface StateOptions extends StateRequest, QueryOptions {}
+
+export interface LockClient {
+  /** Its option `holder`, or its name in an election. */
+  readonly holder: string | undefined;
+  /** 0 while it waits. */
+  readonly token: number;
+  readonly ttlMs: number;
+}
+
+/** A lock, a semaphore or an election. */
+export interface LockSummary {
+  readonly name: string;
+  /** The number of clients that can hold it at the same time. */
+  readonly size: number;
+  readonly holders: readonly LockClient[];
+  /** In the order in which they will get it. */
+  readonly waiters: readonly LockClient[];
+}
+
+/** What a real cluster has beside its machines. */
+interface Nodes {
+  readonly connect: () => Connection;
+  readonly status: () => Promise<ClusterStatus>;
+}
+
+/** Only a `call` of a command needs more than the permission `read`. Lists are in the order of their names. */
+export class Inspector {
+  readonly #machines: MachineClients;
+  readonly #nodes: Nodes | undefined;
+  #connection: Connection | undefined;
+
+  constructor(machines: MachineClients, nodes?: Nodes) {
+    this.#machines = machines;
+    this.#nodes = nodes;
+  }
+
+  /** The machines that have a state, and those whose code the executor's node has. */
+  async machines(options?: QueryOptions): Promise<readonly MachineSummary[]> {
+    // The executor answers with this type.
+    return (await this.#ask("machines", undefined, options)) as readonly MachineSummary[];
+  }
+
+  /** The node that runs the commands of all machines; 0 while none does. */
+  async executorNode(options?: QueryOptions): Promise<number> {
+    // A leader starts its executor at the first call.
+    await this.machines(options);
+    const { roles = [] } = (await this.#nodes?.status()) ?? {};
+    const epochs = roles.map(({ node, report }) => ({ node, epoch: Number(report?.status["epoch"] ?? 0) }));
+    return epochs.filter(({ epoch }) => epoch > 0).toSorted((one, other) => other.epoch - one.epoch)[0]?.node ?? 0;
+  }
+
+  /**
+   * One level of the value at a path in a machine's state. Resolves with undefined if there is no such machine or value. Each page
+   * shows its own moment, so entries that change between pages may be missing, or appear twice.
+   */
+  async state(machine: string, options: StateOptions = {}): Promise<StatePage | undefined> {
+    requireText("machine", machine);
+    requireKnown("state", options, { ...queryOptions, path: true, from: true, limit: true });
+    const { path, from, limit, ...query } = options;
+    // The executor answers with this type.
+    return (await this.#ask("state", { machine, path, from, limit }, query)) as StatePage | undefined;
+  }
+
+  /** Runs a command or query by its name, and resolves with its answer. Rejects with its error, or a RangeError for a wrong name. */
+  async call(machine: string, name: string, input?: unknown, options?: QueryOptions): Promise<unknown> {
+    requireText("machine", machine);
+    requireText("name", name);
+    const calls = this.#machines.callsByName(machine);
+    let summary = await this.#machine(machine, options);
+    if (summary.commands.length + summary.queries.length === 0) {
+      // A node that has the code takes over.
+      await calls.ready(options);
+      summary = await this.#machine(machine, options);
+    }
+    const { commands, queries, isBuiltIn } = summary;
+    if (queries.includes(name)) return calls.query(name, input, options);
+    if (!commands.includes(name))
+      throw new NameNotFound(`the machine ${machine} has no command or query ${name}`, name, [...commands, ...queries]);
+    // They trust their callers, which are workers and timers.
+    if (isBuiltIn)
+      throw new TypeError(`${machine} is built in; change its jobs and runs through their queue or workflow`);
+    return calls.command(name, input, options);
+  }
+
+  /** The queues that have jobs. */
+  queues(options?: QueryOptions): Promise<readonly QueueSummary[]> {
+    return allPages((after) => this.#machines.of(queues).summaries(after, options));
+  }
+
+  workflows(options?: QueryOptions): Promise<readonly WorkflowSummary[]> {
+    return allPages((after) => this.#machines.of(workflows).summaries(after, options));
+  }
+
+  schedules(options?: QueryOptions): Promise<readonly ScheduleSummary[]> {
+    return allPages((after) => this.#machines.of(schedules).summaries(after, options));
+  }
+
+  /** The locks, semaphores and elections that a client holds or waits for. */
+  async locks(options?: QueryOptions): Promise<readonly LockSummary[]> {
+    requireKnown("locks", options, queryOptions);
+    this.#connection ??= this.#nodes?.connect();
+    if (this.#connection === undefined) return [];
+    // A place that moves between two pages counts once.
+    const byName = new Map<string, Map<number, Place>>();
+    for (let [from, hasMore] = [0, true]; hasMore;) {
+      const page = await this.#connection.session.query((query) => encodePlaces(query, from), readPlaces, options);
+      for (const place of page.places)
+        byName.set(place.name, (byName.get(place.name) ?? new Map()).set(place.id, place));
+      [from, hasMore] = [from + page.places.length, page.hasMore];
+    }
+    return [...byName.keys()].toSorted().map((name) => lockOf(name, [...(byName.get(name)?.values() ?? [])]));
+  }
+
+  #ask(query: string, input: unknown, options: QueryOptions | undefined): Promise<unknown> {
+    return this.#machines.callsByName(inspectionName).query(query, input, options);
+  }
+
+  async #machine(name: string, options: QueryOptions | undefined): Promise<MachineSummary> {
+    const all = await this.machines(options);
+    const found = all.find((each) => each.name === name);
+    if (found !== undefined) return found;
+    throw new NameNotFound(
+      `there is no machine ${name}`,
+      name,
+      all.map((each) => each.name),
+    );
+  }
+}
+
+async function allPages<Summary>(read: (after: string) => Promise<NamePage<Summary>>): Promise<readonly Summary[]> {
+  const all: Summary[] = [];
+  for (let after: string | undefined = ""; after !== undefined;) {
+    const page = await read(after);
+    all.push(...page.summaries);
+    after = page.next;
+  }
+  return all;
+}
+
+function lockOf(name: string, places: readonly Place[]): LockSummary {
+  const clients = places.map(({ holder, token, ttlMs }) => ({ holder, token, ttlMs }));
+  const [holders, waiters] = [clients.filter(({ token }) => token > 0), clients.filter(({ token }) => token === 0)];
+  return { name, size: places[0]?.size ?? 1, holders, waiters };
+}
