@@ -78,6 +78,24 @@ groups:
           summary: The store has refused a write because of its quota, and still has no room for it.
           action: Delete keys, jobs or data of machines, or raise quotaBytes on each node and restart them one by one.
 
+      - alert: SynodMigrationFailed
+        expr: synod_machine_migration_failed == 1
+        labels: { severity: critical }
+        annotations:
+          summary: The migrate or initial of a machine has failed on a node, so its new version cannot run.
+          action: >-
+            The data are unchanged; synod doctor and the node's log have the error. Stop the rollout, and deploy corrected code or
+            the version before.
+
+      - alert: SynodCallStuck
+        expr: synod_executor_running_seconds >= 5
+        labels: { severity: critical }
+        annotations:
+          summary: One call of a machine has run for 5 seconds, and all other calls and jobs wait.
+          action: >-
+            It is aborted at callLimitMs, and the node's log then names it. Correct its code, or split its work. A large migration
+            may just need the time.
+
       - alert: SynodStoreNearlyFull
         expr: max by (job) (synod_store_bytes / synod_store_quota_bytes) >= 0.8
         labels: { severity: warning }
@@ -91,6 +109,58 @@ groups:
         annotations:
           summary: Machines and jobs have 80 % of what the executor's heap allows. At 100 %, commands that add data are refused.
           action: Remove jobs or data of machines, or give each node more memory or a higher --max-old-space-size, and restart them one by one.
+
+      - alert: SynodCallAborted
+        # A series begins when a node takes the lead, and increase misses what it had at its first scrape.
+        expr: >-
+          increase(synod_machine_aborted_calls_total[15m]) > 0 or
+          (synod_machine_aborted_calls_total > 0 unless synod_machine_aborted_calls_total offset 15m)
+        labels: { severity: warning }
+        annotations:
+          summary: A call of a machine was aborted in the last 15 minutes, for its time, memory or stack.
+          action: >-
+            The leader's log or the caller's CallAborted names the call. Correct its code, or split its work.
+
+      - alert: SynodJobWaits
+        # Here and below, last_over_time bridges a change of leader, during which no node has the series.
+        expr: max by (job, queue) (last_over_time(synod_queue_oldest_waiting_seconds[2m])) >= 600
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: A job has waited 10 minutes for a worker.
+          action: >-
+            Start workers for the queue, or more of them. A queue synod/workflows/NAME needs an instance that runs that workflow.
+
+      - alert: SynodDeadLetters
+        expr: max by (job, queue) (last_over_time(synod_queue_dead_letters[2m])) > 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: A queue has dead letters, or a timer of a machine has failed.
+          action: >-
+            Read their errors, correct the cause, and retry or remove them. A queue synod/timers/NAME has the failed timers of
+            that machine.
+
+      - alert: SynodRunsPaused
+        # A rolling deploy pauses runs for a moment.
+        expr: max by (job, workflow) (last_over_time(synod_workflow_runs{state="paused"}[2m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Runs of a workflow have been paused for 10 minutes.
+          action: >-
+            Read the error of a run. Deploy code that fits its steps, and it continues by itself; or cancel it.
+
+      - alert: SynodHeapNearlyFull
+        # The minimum leaves out most garbage.
+        expr: min_over_time(synod_thread_heap_bytes[5m]) / synod_thread_heap_limit_bytes >= 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A thread keeps 80 % of its heap. At 100 %, it ends, or a machine's call is aborted.
+          action: >-
+            Give the node more memory or a higher --max-old-space-size, and restart it. If the heap grows while the data do not,
+            look for a leak in the code of machines.
 
       - alert: SynodStorageDamaged
         expr: sum by (job, instance) (synod_storage_damages_total) > 0

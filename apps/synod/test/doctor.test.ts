@@ -266,3 +266,32 @@ test("a node that runs without its acceptor needs a repair and no start, and lea
   expect(remedies.get("no-quorum")).toMatch(/^Start node 2, or repair the disk of node 1\./);
   expect(remedies.get("down")).toContain("wait for a majority");
 });
+
+const queue = { name: "mail", waiting: 1, delayed: 0, active: 0, dead: 0, oldestWaitingMs: 599_000 };
+const counts = { running: 1, waiting: 1, paused: 0, completed: 1, failed: 1, cancelled: 1 };
+const machine = { name: "shop", sizeBytes: 9, calls: 9, callMs: 9, aborts: 1, abortedAgoMs: 901_000 };
+const figures = { epoch: 1, machines: [machine], queues: [queue], workflows: [{ name: "order", counts }] };
+const executor = { heapBytes: 89, heapLimitBytes: 100, runningMs: 4000, failedBegins: [], figures };
+
+test.each<readonly [readonly string[], Partial<NodeStatus["executor"]>]>([
+  [[], {}],
+  [["warning heap 3"], { heapBytes: 90 }],
+  [["critical stuck-call 3"], { runningMs: 5000 }],
+  [["critical migration 3"], { figures: undefined, failedBegins: [{ machine: "shop", version: 2, reason: "no" }] }],
+  [["warning aborted-call 3"], { figures: { ...figures, machines: [{ ...machine, abortedAgoMs: 1000 }] } }],
+  [["warning old-job"], { figures: { ...figures, queues: [{ ...queue, oldestWaitingMs: 600_000 }] } }],
+  [
+    ["warning dead-letters"],
+    { figures: { ...figures, queues: ["a", "b"].map((name) => ({ ...queue, name, dead: 1 })) } },
+  ],
+  [
+    ["warning paused-runs"],
+    { figures: { ...figures, workflows: [{ name: "order", counts: { ...counts, paused: 1 } }] } },
+  ],
+])("the report of an executor gives %j", (problems, differences) => {
+  expect(found(third({ executor: { ...executor, ...differences } }))).toEqual(problems);
+});
+
+test("each thread with a nearly full heap is a problem", () => {
+  expect(found(third({ all: { heapBytes: 90, heapLimitBytes: 100 } }))).toEqual(["warning heap 3", "warning heap 3"]);
+});

@@ -9,6 +9,7 @@ import type { Endpoint } from "@synod/transports";
 import type { PathEnd } from "@synod/transports/message-port";
 import type { Placement } from "./placement.ts";
 import type { Signing } from "./signing.ts";
+import type { ExecutorReport } from "./executor/reports.ts";
 
 /** The folder of a role on a node. */
 export interface RoleFolder {
@@ -95,7 +96,7 @@ export interface RoleRecovery {
 
 export type { RoleReport };
 
-/** The report of a thread about one of its nodes. Except for `roles` and `syncs`, the figures are those of the whole thread. */
+/** The report of a thread about one of its nodes. Except for `roles`, `syncs` and `executor`, the figures are those of the whole thread. */
 export interface ThreadReport {
   readonly roles: readonly RoleReport[];
   /** How busy the thread's event loop was since the last report, from 0 to 1. */
@@ -107,6 +108,9 @@ export interface ThreadReport {
   /** The used part of the thread's heap in bytes, and the size of its buffers outside the heap. */
   readonly heapBytes: number;
   readonly bufferBytes: number;
+  /** The thread ends if the objects that it keeps outgrow this. */
+  readonly heapLimitBytes: number;
+  readonly executor?: ExecutorReport | undefined;
   /** Statistics of the syncs, for each role with a log in files. */
   readonly syncs: Readonly<Partial<Record<NodeRole, SyncReport>>>;
   readonly snapshotSyncs?: SyncReport | undefined;

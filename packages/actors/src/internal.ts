@@ -23,3 +23,4 @@ export { hasCode, isDiskError, lacksFiles, mayPass } from "./passing-failures.ts
 export { guardedLogger, toStderr } from "./stderr.ts";
 export { reportRejectionsOf } from "./stray-rejections.ts";
 export { callLimits } from "./executor/limits.ts";
+export type { ExecutorReport, MachineReport } from "./executor/reports.ts";

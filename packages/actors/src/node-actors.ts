@@ -54,6 +54,11 @@ export class NodeActors {
     this.#notify = notify;
   }
 
+  /** Only a node with a replica of the store has one. */
+  get executor(): ExecutorHandle | undefined {
+    return this.#executor;
+  }
+
   /** The actors that have started, and were not stopped. */
   get actors(): readonly Actor[] {
     return this.#actors;

@@ -19,7 +19,7 @@ export function reportInTime(
 }
 
 export function rolesOfThread(report: ThreadReport): readonly RoleReport[] {
-  const { roles, syncs, snapshotSyncs: _, ...ofThread } = report;
+  const { roles, syncs, snapshotSyncs: _, executor: _executor, ...ofThread } = report;
   return roles.map((role) => ({
     ...role,
     status: { ...role.status, ...ofThread, ...syncStatus(syncs, role.role) },

@@ -4,7 +4,8 @@ import { addressOf, type AnyMessage, type NodeRole, type RoleStatus } from "@syn
 import type { StorageError } from "@synod/storage";
 import { newCodec } from "@synod/wire";
 import { performance } from "node:perf_hooks";
-import { threadId } from "node:worker_threads";
+import { getHeapStatistics } from "node:v8";
+import { resourceLimits, threadId } from "node:worker_threads";
 import type { Actor } from "./actor.ts";
 import type { RoleRecovery, ThreadReport, WorkerMessage, WorkerSettings } from "./control.ts";
 import { freshSnapshot } from "./fresh-snapshot.ts";
@@ -79,7 +80,10 @@ export class RunningRoles {
     this.#utilization = now;
     this.#restedMs = restedMs;
     const memory = process.memoryUsage();
-    return Array.from(this.#nodes, ([node, { actors }]) => ({
+    // V8's limit includes the room for new objects, which cannot hold those that stay.
+    const heapLimitBytes =
+      getHeapStatistics().heap_size_limit - (resourceLimits.maxYoungGenerationSizeMb ?? 0) * 2 ** 20;
+    return Array.from(this.#nodes, ([node, { actors, executor }]) => ({
       roles: actors.map((actor) => ({
         node,
         role: actor.role,
@@ -91,6 +95,8 @@ export class RunningRoles {
       sentMessages: this.host.counters.sentMessages,
       heapBytes: memory.heapUsed,
       bufferBytes: memory.arrayBuffers,
+      heapLimitBytes,
+      executor: executor?.report(),
       syncs: Object.fromEntries(actors.map(({ role, syncs }) => [role, syncs?.report()])),
       snapshotSyncs: actors.find(({ role }) => role === "learner")?.snapshotSyncs.report(),
     }));

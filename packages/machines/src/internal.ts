@@ -16,6 +16,8 @@ export { builtInMachines } from "./built-in.ts";
 export { faultOfNames, isDefinitions } from "./defined/list.ts";
 export * from "./executor/calls.ts";
 export { Executor } from "./executor/executor.ts";
+export type { Figures, MachineFigures } from "./executor/figures.ts";
+export type { FailedBegin } from "./executor/machines.ts";
 export { TestNode, type TestTurn } from "./executor/test-node.ts";
 export * from "./executor/turn.ts";
 export type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./defined/inferred.ts";

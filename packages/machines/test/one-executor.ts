@@ -48,6 +48,7 @@ export function oneExecutor(definition: MachineDefinition) {
       clocks.wallMs = clocks.steadyMs = nowMs;
       while (turn().wakeInMs === 0);
     },
+    takeFigures: () => node.executor.takeFigures(),
     timers: () => node.journals.summaryOf(machine)?.timers,
     /** Continues with a new executor that has only the journals. */
     restart: () => node.restart([definition]),

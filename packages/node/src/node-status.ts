@@ -1,4 +1,5 @@
 /** What a node answers when a client or another node asks how it is. */
+import type { ExecutorReport } from "@synod/actors/internal";
 import type { RoleState } from "@synod/cluster";
 import type { BackupStatus } from "./backup/continuous/writer.ts";
 
@@ -18,4 +19,6 @@ export interface NodeStatus {
   readonly authorityEndsMs?: number | undefined;
   /** Undefined if the node has no continuous backup. */
   readonly backup?: BackupStatus | undefined;
+  /** Its machines, queues and workflows; only with `multi` and `cheap`. */
+  readonly executor?: ExecutorReport | undefined;
 }

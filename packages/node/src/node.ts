@@ -44,6 +44,7 @@ import type { EtcdSettings } from "./etcd/node-server.ts";
 import { etcdUrlOf } from "./etcd/url.ts";
 import { followKeys, readKeys } from "./keys.ts";
 import type { NodeStatus } from "./node-status.ts";
+import { executorOf } from "./observe/statuses.ts";
 import { readGeneration, replacedNotice } from "./network/generation.ts";
 import type { NodeNetwork } from "./network/settings.ts";
 import type { Question } from "./network/waiting-questions.ts";
@@ -53,7 +54,7 @@ import { ownRelease } from "./observe/release.ts";
 import type { PeerOfNode } from "./peers/peer-state.ts";
 import { finishInterruptedSwap } from "./recovery/folder-swap.ts";
 import { requireNoOldMajority, stopFormerNodes } from "./recovery/former-nodes.ts";
-import { NodeThreads } from "./threads/node-threads.ts";
+import { NodeThreads, roleReportsOf } from "./threads/node-threads.ts";
 
 export interface NodeOptions {
   /** Receives events, each as a sentence with its kind. By default, they are written to stderr. */
@@ -269,9 +270,10 @@ export class Node implements AsyncDisposable {
   async status(): Promise<NodeStatus> {
     const { cluster, node, isPeer } = this.config;
     const { threads, observer } = this.parts;
-    const roles = rolesOf(threads.actors, await runPromise(threads.report));
+    const reports = await runPromise(threads.threadReports);
+    const [roles, executor] = [rolesOf(threads.actors, roleReportsOf(reports)), executorOf({ threads: reports })];
     const about = { release: ownRelease(), isPeer, quorum: this.#quorum, ...observer.validity };
-    return { cluster, node, roles, etcd: etcdUrlOf(this.config), ...about, backup: observer.backup?.status };
+    return { cluster, node, roles, etcd: etcdUrlOf(this.config), ...about, backup: observer.backup?.status, executor };
   }
 
   /** Answers a question of a client to this node. Question and answer are JSON. */

@@ -1,6 +1,7 @@
 /** The rules of `synod doctor`: a pure function from the statuses of a cluster to its problems. */
 import { showBytes } from "@synod/client/internal/prompt";
-import { highestOf, named, type AnsweringNode, type Findings, type Problem, type SeenNode } from "./findings.ts";
+import { named, type AnsweringNode, type Findings, type Problem, type SeenNode } from "./findings.ts";
+import { callProblems, fullShare, heapProblems, jobProblems, quotaShare } from "./machine-rules.ts";
 import { apartProblems, behindProblems, downProblems, membersAmong } from "./member-rules.ts";
 import { quorumProblems, releaseProblems, type Members } from "./member-rules.ts";
 import { diskProblems, roleProblems } from "./node-rules.ts";
@@ -16,9 +17,6 @@ export interface Diagnosis {
 const dayMs = 86_400_000;
 /** The same as in the alarm SynodCertificateEnds. */
 const certificateDays = 30;
-const quotaShare = 0.8;
-/** An executor refuses what would exceed the limit, so the size stays just below it. */
-const fullShare = 0.99;
 /** The same as in the alarm SynodBackupBehind. */
 const backupSeconds = 5;
 
@@ -30,6 +28,7 @@ export function diagnose(findings: Findings): Diagnosis {
     ...quorumProblems(members, findings.commitFailure),
     ...[downProblems, apartProblems, behindProblems].flatMap((rule) => [...rule(members)]),
     ...answering.flatMap((node) => [...roleProblems(node), ...diskProblems(node), ...heapProblems(node)]),
+    ...answering.flatMap((node) => [...callProblems(node), ...jobProblems(node)]),
     ...quotaProblems(findings),
     ...certificateProblems(findings, answering),
     ...backupSettingProblems(members),
@@ -52,21 +51,6 @@ function* quotaProblems({ store }: Findings): Generator<Problem> {
     nodes: [],
     problem: isFull ? `${size}, and writes that do not fit are refused` : size,
     remedy: "Delete keys, jobs or data of machines, or raise quotaBytes on each node and restart them one by one.",
-  };
-}
-
-/** Only the node whose executor is in charge reports a limit. */
-function* heapProblems(seen: AnsweringNode): Generator<Problem> {
-  const [sizeBytes, limitBytes] = [highestOf(seen, "machineBytes"), highestOf(seen, "machineLimitBytes")];
-  if (limitBytes === 0 || sizeBytes < quotaShare * limitBytes) return;
-  const size = `machines and jobs have ${showBytes(sizeBytes)} of the ${showBytes(limitBytes)} that the heap of node ${seen.node} allows`;
-  yield {
-    kind: "quota",
-    severity: sizeBytes >= fullShare * limitBytes ? "critical" : "warning",
-    nodes: [seen.node],
-    problem: `${size}, and commands that do not fit are refused`,
-    remedy:
-      "Remove jobs or data of machines, or give each node more memory or a higher --max-old-space-size, and restart them one by one.",
   };
 }
 

@@ -10,6 +10,7 @@ import { startWorker } from "../worker-script.ts";
 import { framesOf } from "./frames.ts";
 import { heapLimitBytes, withSpareHeap } from "./limits.ts";
 import { betweenTurns, progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
+import { Reports, usedBytesOf, type ExecutorReport } from "./reports.ts";
 
 /** `initial` and `migrate` may take this many times as long, and as much memory, because a migration holds several copies of a state. */
 const beginFactors = { time: 12, memory: 2 };
@@ -53,6 +54,7 @@ export class ExecutorHandle implements ExecutorLink {
   /** The least memory that the thread has had during the step with this count. */
   #least = { count: 0, bytes: 0 };
   #isMeasuring = false;
+  readonly #reports = new Reports();
 
   constructor(options: ExecutorOptions) {
     this.#options = options;
@@ -87,6 +89,19 @@ export class ExecutorHandle implements ExecutorLink {
     this.#looking ??= setInterval(() => this.#look(), lookMs);
   }
 
+  report(): ExecutorReport {
+    const [thread, { figures, failedBegins }] = [this.#thread, this.#reports];
+    const [count, kind = stepKind.none] = thread?.progress ?? [];
+    const isRunning = this.#done !== undefined && kind !== stepKind.none && count === this.#seen.count;
+    return {
+      heapBytes: thread && this.#reports.measureHeap(thread.worker),
+      heapLimitBytes: this.#heapBytes,
+      runningMs: isRunning ? this.#seen.forMs : 0,
+      failedBegins,
+      figures,
+    };
+  }
+
   close(): void {
     this.#end(this.#thread, "exit", "its node has stopped");
     clearInterval(this.#looking);
@@ -113,6 +128,7 @@ export class ExecutorHandle implements ExecutorLink {
     port.on("message", (message: ExecutorMessage) => {
       if (thread !== this.#thread) return;
       if ("notice" in message) return notify(message.notice);
+      if ("figures" in message) return this.#reports.take(message, worker);
       if ("failure" in message) return this.#end(thread, "exit", messageOf(message.failure));
       this.#setCode("code" in message ? message.code : message.result.code);
       if ("result" in message) this.#done?.(message.result);
@@ -155,7 +171,7 @@ export class ExecutorHandle implements ExecutorLink {
     if (thread !== this.#thread) return;
     this.#isMeasuring = false;
     if (heap === undefined || thread.progress[progressField.count] !== count) return;
-    const bytes = heap.used_heap_size + heap.external_memory;
+    const bytes = usedBytesOf(heap);
     if (count !== this.#least.count || bytes < this.#least.bytes) this.#least = { count, bytes };
     if (bytes <= Math.max(limitBytes, this.#least.bytes + growthShare * limitBytes)) return;
     this.#end(thread, "memory", `it took the heap beyond ${limitBytes / 2 ** 20} MiB (--max-old-space-size)`);

@@ -1,12 +1,15 @@
 /** The script of an executor's thread. It is the only thread of a node that runs the code of machines. */
 import { Executor, messageOf, stepKind, type Turn } from "@synod/machines/internal";
 import { performance } from "node:perf_hooks";
+import { setTimeout } from "node:timers";
 import { workerData } from "node:worker_threads";
 import { importDefinitions } from "../definitions.ts";
 import { betweenTurns, progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
 
 /** The objects of machines may take this share of the heap. The rest is for the drafts of a large command, a new base, and a migration. */
 const heapShare = 1 / 4;
+/** Figures follow each other after this long, and after at least this many times as long as they took. */
+const [figuresMs, figuresFactor] = [1000, 200];
 
 const { modules, port, progress, heapBytes }: ExecutorSettings = workerData;
 const tell = (message: ExecutorMessage): void => port.postMessage(message);
@@ -16,10 +19,11 @@ function runs(kind: number): void {
   progress[progressField.isRunning] = kind;
 }
 
+const nowMs = performance.now.bind(performance);
 const executor = new Executor(await importDefinitions(modules), {
   // The user's module may replace these.
   wallClock: Date.now,
-  nowMs: performance.now.bind(performance),
+  nowMs,
   random: Math.random,
   heapBytes: heapBytes * heapShare,
   enter(kind, first, second) {
@@ -46,6 +50,24 @@ function reportStray(failure: unknown): void {
   });
 }
 
+let figures: "told" | "pausing" | "outdated" = "told";
+
+/** Tells them at once, because the next call may end this thread; or else when the pause is over. */
+function tellFigures(): void {
+  if (figures !== "told") return void (figures = "outdated");
+  const startMs = nowMs();
+  const message = { figures: executor.takeFigures(), failedBegins: executor.failedBegins };
+  tell(message);
+  if (message.figures === undefined) return;
+  figures = "pausing";
+  const endPause = (): void => {
+    const isOutdated = figures === "outdated";
+    figures = "told";
+    if (isOutdated) tellFigures();
+  };
+  setTimeout(endPause, Math.max(figuresMs, figuresFactor * (nowMs() - startMs)));
+}
+
 process.on("uncaughtException", reportStray).on("unhandledRejection", reportStray);
 port.on("message", (turn: Turn) => {
   try {
@@ -53,6 +75,7 @@ port.on("message", (turn: Turn) => {
     const result = executor.turn(turn);
     progress[progressField.step] = stepKind.none;
     port.postMessage({ result } satisfies ExecutorMessage, [result.batch.buffer as ArrayBuffer]);
+    if (turn.epoch > 0) tellFigures();
     runs(betweenTurns);
   } catch (failure) {
     tell({ failure });

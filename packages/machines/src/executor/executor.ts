@@ -10,7 +10,8 @@ import { endOfList, readClock, readItems, writeClock } from "../journal/items.ts
 import type { Need } from "./calls.ts";
 import { Clock } from "./clock.ts";
 import { Commands } from "./commands.ts";
-import { Machines, type Running } from "./machines.ts";
+import { figuresOf, type Figures } from "./figures.ts";
+import { Machines, type FailedBegin, type Running } from "./machines.ts";
 import { needsCode, Queries, readAsked } from "./queries.ts";
 import { Quota } from "./quota.ts";
 import { isCommand, readRequest, Requests } from "./requests.ts";
@@ -57,6 +58,16 @@ export class Executor {
     return this.#machines.code;
   }
 
+  get failedBegins(): readonly FailedBegin[] {
+    return this.#machines.failedBegins;
+  }
+
+  /** With the calls since the last figures. Undefined unless it is in charge. */
+  takeFigures(): Figures | undefined {
+    if (!this.#machines.mayBegin) return undefined;
+    return { epoch: this.#epoch, ...figuresOf(this.#machines, this.#steps.takeUsage(), this.#clock.read()) };
+  }
+
   /** If this throws, the executor cannot go on. */
   turn(turn: Turn): TurnResult {
     const hasFollowed = this.#follow(turn);
@@ -101,6 +112,8 @@ export class Executor {
     }
     // A new epoch has made the journals drop an incomplete base.
     if (epoch !== this.#epoch) for (const data of this.#machines.loaded) data.abandonRebase();
+    // Its figures count only the calls of that epoch.
+    if (epoch !== this.#epoch) this.#steps.takeUsage();
     this.#epoch = epoch;
     for (const part of feed) this.#feed.push(part);
     const parts = isFed ? this.#feed.splice(0) : [];

@@ -17,13 +17,18 @@ export interface Running {
   readonly data: Machine;
 }
 
+/** A version of a machine whose `initial` or `migrate` has failed. */
+export interface FailedBegin extends Need {
+  readonly reason: string;
+}
+
 export class Machines {
   readonly #steps: Steps;
   readonly #batch: ByteWriter;
   readonly #notify: (notice: string) => void;
   readonly #code = new Map<string, MachineDefinition>();
   /** Why a version that this node has cannot begin. */
-  readonly #failures = new Map<string, string>();
+  readonly #failures = new Map<string, FailedBegin>();
   readonly #loaded = new Map<string, Machine>();
   /** The machines whose code this node lacks. */
   readonly #foreign = new Map<string, ForeignMachine>();
@@ -53,6 +58,10 @@ export class Machines {
     for (const { sizeBytes } of this.#loaded.values()) sum += sizeBytes;
     for (const { summary } of this.#foreign.values()) sum += summary.sizeBytes;
     return sum;
+  }
+
+  get failedBegins(): readonly FailedBegin[] {
+    return [...this.#failures.values()];
   }
 
   /** The machines that newer code has migrated, or whose timers wait for code that this node lacks. */
@@ -137,7 +146,7 @@ export class Machines {
       "no running node has its code; add it to the option machines of all nodes, or see their logs for a failed initial or migrate";
     const { machine, version } = lacking ?? need;
     throw new RefusalError(
-      `version ${version} of the machine ${machine} cannot run: ${this.#failures.get(machine) ?? advice}`,
+      `version ${version} of the machine ${machine} cannot run: ${this.#failures.get(machine)?.reason ?? advice}`,
     );
   }
 
@@ -177,7 +186,7 @@ export class Machines {
       data.summarize(this.#batch);
     } catch (failure) {
       const reason = `${call} failed: ${messageOf(failure)}; correct it, and start the nodes again`;
-      this.#failures.set(name, reason);
+      this.#failures.set(name, { machine: name, version, reason });
       this.#notify(`version ${version} of the machine ${name} cannot begin: ${reason}`);
       if (old !== undefined && code.previous !== undefined) this.#code.set(name, code.previous);
       else this.#code.delete(name);

@@ -5,6 +5,13 @@ import { stepKind, type Abort, type ExecutorHost, type Step } from "./turn.ts";
 /** An aborted query also fails for those who ask the same just afterwards, such as its subscribers. */
 const rememberedMs = 5000;
 
+/** What the calls of a machine have cost. */
+export interface Usage {
+  calls: number;
+  callMs: number;
+  aborts: number;
+}
+
 const noStep: Step = [stepKind.none, 0, 0];
 
 export class Steps {
@@ -15,6 +22,7 @@ export class Steps {
   #present = noStep;
   /** The aborts whose steps have failed here. */
   readonly #met = new Set<Abort>();
+  #usage = new Map<string, Usage>();
 
   constructor(host: ExecutorHost, notify: (notice: string) => void) {
     this.#host = host;
@@ -24,6 +32,13 @@ export class Steps {
   /** Grows when a step fails that has ended an executor. */
   get abortedCount(): number {
     return this.#met.size;
+  }
+
+  /** By machine, since this was last called. */
+  takeUsage(): ReadonlyMap<string, Usage> {
+    const usage = this.#usage;
+    this.#usage = new Map();
+    return usage;
   }
 
   /** Called only before a turn. If a slow turn forgot an abort, it would run that step again, and never end. */
@@ -39,17 +54,27 @@ export class Steps {
   run<Result>(step: Step, machine: string, call: string, work: () => Result): Result {
     const abort = this.#aborts.length === 0 ? undefined : this.#abortOf(step);
     if (abort !== undefined) throw this.#failureOf(abort, machine, call);
-    const outer = this.#present;
+    const [outer, usage, startMs] = [this.#present, this.#usageOf(machine), this.#host.nowMs()];
     this.#enter(step);
     try {
       return work();
     } catch (failure) {
       if (!(failure instanceof RangeError) || failure.message !== "Maximum call stack size exceeded") throw failure;
       const frames = String(failure.stack).replace(/^.*\n/, "");
+      usage.aborts += 1;
       throw new CallAborted({ machine, call, reason: "stack", detail: "it ran out of stack", frames });
     } finally {
       this.#enter(outer);
+      usage.calls += 1;
+      // A machine may begin within a command, whose time then includes that.
+      if (outer === noStep) usage.callMs += this.#host.nowMs() - startMs;
     }
+  }
+
+  #usageOf(machine: string): Usage {
+    let usage = this.#usage.get(machine);
+    if (usage === undefined) this.#usage.set(machine, (usage = { calls: 0, callMs: 0, aborts: 0 }));
+    return usage;
   }
 
   #enter(step: Step): void {
@@ -63,6 +88,7 @@ export class Steps {
     const [frame = ""] = abort.frames.trim().split("\n");
     if (!this.#met.has(abort)) this.#notify(`${failure.message} ${frame}`.trim());
     this.#met.add(abort);
+    this.#usageOf(machine).aborts += 1;
     return failure;
   }
 

@@ -28,6 +28,10 @@ export class TestNode {
     this.#executor = this.#takeCharge(machines);
   }
 
+  get executor(): Executor {
+    return this.#executor;
+  }
+
   /** The next executor has only what the journals have. */
   restart(machines: readonly MachineDefinition[]): void {
     [this.#executor, this.#isFresh] = [this.#takeCharge(machines), true];

@@ -39,16 +39,20 @@ export function listed({ id, data, stage, attempt, error, turn }: StoredJob): Li
 }
 
 export function countsOf({ counts: { blocked, waiting, delayed, active, dead } }: StoredQueue): Counts {
-  return { waiting: waiting + blocked, delayed, active, dead };
+  // Metrics read a state of version 1, which has no blocked jobs, before a call has migrated it.
+  return { waiting: waiting + (blocked || 0), delayed, active, dead };
+}
+
+export function summaryOf(queue: StoredQueue, nowMs: number): QueueSummary {
+  const since = firstOf(queue, queue.waiting)?.waitsSince;
+  return { name: queue.name, ...countsOf(queue), oldestWaitingMs: since === undefined ? undefined : nowMs - since };
 }
 
 /** The queues of runs belong to their workflows, and are left out. */
 export function summaries({ byName }: Queues, after: string, nowMs: number): NamePage<QueueSummary> {
-  return pageByName(byName, after, (name, queue) => {
-    if (name.startsWith(runQueueOf(""))) return undefined;
-    const since = firstOf(queue, queue.waiting)?.waitsSince;
-    return { name, ...countsOf(queue), oldestWaitingMs: since === undefined ? undefined : nowMs - since };
-  });
+  return pageByName(byName, after, (name, queue) =>
+    name.startsWith(runQueueOf("")) ? undefined : summaryOf(queue, nowMs),
+  );
 }
 
 export function page(state: Queues, { queue: name, stage, from = Number.MIN_SAFE_INTEGER }: JobPageRequest): JobPage {

@@ -3,6 +3,7 @@
  * explains each metric.
  */
 import { backupMetrics } from "./metrics/backup.ts";
+import { machineMetrics } from "./metrics/machines.ts";
 import { clientMetrics, networkMetrics } from "./metrics/network.ts";
 import { slotMetrics } from "./metrics/slots.ts";
 import { storageMetrics } from "./metrics/storage.ts";
@@ -14,6 +15,7 @@ export const metrics: readonly Metric[] = [
   ...clientMetrics,
   ...networkMetrics,
   ...storageMetrics,
+  ...machineMetrics,
   ...backupMetrics,
   ...processMetrics,
 ];

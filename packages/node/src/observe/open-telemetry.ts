@@ -8,6 +8,7 @@
  */
 import type { BatchObservableCallback, Meter, Observable } from "@opentelemetry/api";
 import { metrics } from "./metrics.ts";
+import { machineMetrics } from "./metrics/machines.ts";
 import type { Metric, Sample } from "./metrics/metric.ts";
 import type { Observer } from "./observer.ts";
 
@@ -19,6 +20,8 @@ const histogramSeries = ["bucket", "sum", "count"] as const;
 
 /** The SDK repeats the last value of a series for ever. Without these zeros, a node that has stopped would look ready. */
 const zeroWithoutNode = ["synod_ready", "synod_known_leader", "synod_is_leader", "synod_has_lease"];
+/** For the same reason, a series of these ends with a 0. Otherwise a former leader would keep its dead letters. */
+const endingWithZero = new Set(machineMetrics.filter(({ type }) => type === "gauge").map(({ name }) => name));
 
 const observersByMeter = new WeakMap<Meter, Set<Observer>>();
 
@@ -31,17 +34,22 @@ export function attachMeter(meter: Meter): Set<Observer> {
   const instruments = new Map(metrics.flatMap((metric) => instrumentsOf(meter, metric)));
   // Some protocols never report a leader, and a 0 would stay for ever.
   const reported = new Set(["synod_ready"]);
+  let lastSeries = new Map<string, readonly [name: string, labels: Sample["labels"]]>();
   const read: BatchObservableCallback = async (result) => {
+    const series: typeof lastSeries = new Map();
     const report = (name: string, value: number, labels?: Sample["labels"]): void => {
       const instrument = instruments.get(name);
       if (instrument !== undefined) result.observe(instrument, value, labels);
       reported.add(name);
+      if (endingWithZero.has(name) && value !== 0) series.set(JSON.stringify([name, labels]), [name, labels]);
     };
     if (observers.size === 0) for (const name of zeroWithoutNode) if (reported.has(name)) report(name, 0);
     for (const seen of await Promise.all(Array.from(observers, (observer) => observer.look()))) {
       for (const metric of metrics)
-        for (const { series, value, labels } of metric.read(seen)) report(nameOf(metric, series), value, labels);
+        for (const sample of metric.read(seen)) report(nameOf(metric, sample.series), sample.value, sample.labels);
     }
+    for (const [key, [name, labels]] of lastSeries) if (!series.has(key)) report(name, 0, labels);
+    lastSeries = series;
   };
   meter.addBatchObservableCallback(read, [...instruments.values()]);
   return observers;

@@ -1,5 +1,6 @@
 /** Reads the last reports of the roles. */
 import type { ThreadReport } from "@synod/actors";
+import type { ExecutorReport } from "@synod/actors/internal";
 import type { NodeRole, RoleStatus } from "@synod/protocol";
 
 interface Reports {
@@ -9,6 +10,14 @@ interface Reports {
 /** The status of a role; empty when the role does not run. */
 export function statusOf({ threads }: Reports, role: NodeRole): RoleStatus {
   return threads.flatMap(({ roles }) => roles).find((one) => one.role === role)?.status ?? {};
+}
+
+/** It has figures only while it is in charge. The proposer must agree, because the report of a blocked state thread is old. */
+export function executorOf(seen: Reports): ExecutorReport | undefined {
+  const executor = seen.threads.find((each) => each.executor !== undefined)?.executor;
+  const leads = statusOf(seen, "proposer")["state"] === "leading";
+  const isInCharge = leads && executor?.figures?.epoch === statusOf(seen, "learner")["epoch"];
+  return isInCharge ? executor : executor && { ...executor, figures: undefined };
 }
 
 /**

@@ -68,14 +68,6 @@ export class NodeThreads {
     return this.supervisor.threadReports;
   }
 
-  get report(): Effect.Effect<readonly RoleReport[]> {
-    return Effect.map(this.threadReports, (reports) => {
-      const { clients, connectedNodes, differentNodes } = reports[0]?.network ?? {};
-      const ofNetwork = { clients, connectedNodes: connectedNodes?.join(), differentNodes: differentNodes?.join() };
-      return reports.flatMap(({ network: _, ...report }) => rolesOfThread({ ...report, ...ofNetwork }));
-    });
-  }
-
   /** Undefined while the threads do not run. */
   tail(...asked: Parameters<ConsensusControl["tail"]>): Promise<TailReport | undefined> {
     const report = this.#call((thread) => thread.tail(...asked));
@@ -107,4 +99,10 @@ export class NodeThreads {
   ): Effect.Effect<Answer | undefined, ActorError> {
     return this.supervisor.call<ConsensusControl, Answer>(call);
   }
+}
+
+export function roleReportsOf(reports: readonly NodeReport[]): readonly RoleReport[] {
+  const { clients, connectedNodes, differentNodes } = reports[0]?.network ?? {};
+  const ofNetwork = { clients, connectedNodes: connectedNodes?.join(), differentNodes: differentNodes?.join() };
+  return reports.flatMap(({ network: _, ...report }) => rolesOfThread({ ...report, ...ofNetwork }));
 }

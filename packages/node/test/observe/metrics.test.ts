@@ -1,14 +1,16 @@
 import type { Meter } from "@opentelemetry/api";
-import { DataPointType, MeterProvider, MetricReader, type MetricData } from "@opentelemetry/sdk-metrics";
+import { DataPointType, MeterProvider, type MetricData } from "@opentelemetry/sdk-metrics";
 import { newClusterName } from "@synod/cluster/internal";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { metrics } from "../../src/observe/metrics.ts";
+import { machineMetrics } from "../../src/observe/metrics/machines.ts";
 import { attachMeter } from "../../src/observe/open-telemetry.ts";
 import { patient, soon } from "../patience.ts";
 import { makeFolders, newThreeNodes } from "../three-nodes.ts";
 import { observed } from "./observations.ts";
+import { Reader } from "./reader.ts";
 
 const page = readFileSync(join(import.meta.dirname, "../../../../docs/observability.md"), "utf8");
 
@@ -27,12 +29,6 @@ test.each([
   const metric = metrics.find((each) => each.name === name);
   expect(metric?.read({ ...observed(), ...seen })).toEqual([{ value }]);
 });
-
-/** Reads when it is asked to. */
-class Reader extends MetricReader {
-  protected override async onForceFlush(): Promise<void> {}
-  protected override async onShutdown(): Promise<void> {}
-}
 
 /**
  * What a metric is called in Prometheus that comes there by way of OpenTelemetry, as the normalizeName of
@@ -87,7 +83,11 @@ test("three nodes report the same values to Prometheus and OpenTelemetry", async
     "synod_machine_limit_bytes",
     "synod_snapshot_timestamp_seconds",
   ];
-  expect(untold).toEqual([...absent, "synod_backup_writing", "synod_backup_behind_seconds", "synod_backup_failing"]);
+  // No executor starts in a cluster without machines.
+  const ofMachines = machineMetrics.map(({ name }) => name).filter((name) => name !== "synod_executor_running_seconds");
+  const ofBackup = ["synod_backup_writing", "synod_backup_behind_seconds", "synod_backup_failing"];
+  expect(untold).toEqual([...absent, ...ofMachines, ...ofBackup]);
+  expect(text).not.toContain('thread="executor"');
 
   const { resourceMetrics, errors } = await reader.collect();
   expect(errors).toEqual([]);

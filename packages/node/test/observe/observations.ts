@@ -26,6 +26,7 @@ export function threadSaying({ proposer, acceptor, learner }: Said): ThreadRepor
     busySeconds: 1.5,
     sentMessages: 0,
     heapBytes: 1000,
+    heapLimitBytes: 4000,
     bufferBytes: 0,
     syncs: {},
     network: undefined,

@@ -1,11 +1,19 @@
-/** Metrics of the process, and of the two threads with the roles. */
-import { statusOf } from "../statuses.ts";
+/** Metrics of the process, and of its threads. */
+import { executorOf, statusOf } from "../statuses.ts";
 import { only, type Metric } from "./metric.ts";
 import { performance } from "node:perf_hooks";
 
-function byThread(field: "busySeconds" | "heapBytes" | "bufferBytes"): Metric["read"] {
+function byThread(field: "busySeconds" | "heapBytes" | "heapLimitBytes" | "bufferBytes"): Metric["read"] {
   return ({ threads }) =>
     threads.map((report) => ({ value: report[field], labels: { thread: report.network ? "consensus" : "state" } }));
+}
+
+function withExecutor(field: "heapBytes" | "heapLimitBytes"): Metric["read"] {
+  return (seen) => {
+    const executor = executorOf(seen);
+    const own = executor?.heapBytes === undefined ? [] : only(executor[field]);
+    return [...byThread(field)(seen), ...own.map(({ value }) => ({ value, labels: { thread: "executor" } }))];
+  };
 }
 
 export const processMetrics: readonly Metric[] = [
@@ -46,8 +54,14 @@ export const processMetrics: readonly Metric[] = [
   {
     name: "synod_thread_heap_bytes",
     type: "gauge",
-    help: "Used heap of a thread.",
-    read: byThread("heapBytes"),
+    help: "Used heap of a thread (consensus, state or executor), with its garbage.",
+    read: withExecutor("heapBytes"),
+  },
+  {
+    name: "synod_thread_heap_limit_bytes",
+    type: "gauge",
+    help: "The limit of that heap.",
+    read: withExecutor("heapLimitBytes"),
   },
   {
     name: "synod_thread_buffer_bytes",

@@ -1,0 +1,110 @@
+/** The problems of machines, queues and workflows, and of the heaps of a node. */
+import { showBytes } from "@synod/client/internal/prompt";
+import { highestOf, roleOf, type AnsweringNode, type Problem } from "./findings.ts";
+
+export const quotaShare = 0.8;
+/** An executor refuses what would exceed the limit, so the size stays just below it. */
+export const fullShare = 0.99;
+/** More than in the alarm SynodHeapNearlyFull, because one look also counts garbage. */
+const heapShare = 0.9;
+/** The same as in the alarms SynodJobWaits, SynodCallStuck and SynodCallAborted. */
+const [oldJobMs, stuckMs, recentAbortMs] = [600_000, 5000, 900_000];
+const maxListed = 5;
+
+export function* heapProblems(seen: AnsweringNode): Generator<Problem> {
+  const { node, status } = seen;
+  // Only the node whose executor is in charge reports this limit.
+  const [sizeBytes, limitBytes] = [highestOf(seen, "machineBytes"), highestOf(seen, "machineLimitBytes")];
+  if (limitBytes > 0 && sizeBytes >= quotaShare * limitBytes) {
+    const size = `machines and jobs have ${showBytes(sizeBytes)} of the ${showBytes(limitBytes)} that the heap of node ${node} allows`;
+    yield {
+      kind: "quota",
+      severity: sizeBytes >= fullShare * limitBytes ? "critical" : "warning",
+      nodes: [node],
+      problem: `${size}, and commands that do not fit are refused`,
+      remedy:
+        "Remove jobs or data of machines, or give each node more memory or a higher --max-old-space-size, and restart them one by one.",
+    };
+  }
+  const threads = { consensus: roleOf(seen, "acceptor"), state: roleOf(seen, "learner"), executor: status.executor };
+  for (const [thread, report] of Object.entries(threads)) {
+    const [usedBytes, maxBytes] = [Number(report?.heapBytes ?? 0), Number(report?.heapLimitBytes ?? Infinity)];
+    if (usedBytes < heapShare * maxBytes) continue;
+    yield {
+      kind: "heap",
+      severity: "warning",
+      nodes: [node],
+      problem: `the ${thread} thread of node ${node} uses ${showBytes(usedBytes)} of its heap of ${showBytes(maxBytes)}`,
+      remedy: "If it stays so, give the node more memory or a higher --max-old-space-size, and restart it.",
+    };
+  }
+}
+
+export function* callProblems({ node, status: { executor } }: AnsweringNode): Generator<Problem> {
+  if (executor === undefined) return;
+  for (const { machine, version, reason } of executor.failedBegins) {
+    yield {
+      kind: "migration",
+      severity: "critical",
+      nodes: [node],
+      problem: `version ${version} of the machine ${machine} cannot begin on node ${node}: ${reason}`,
+      remedy: "Its data are unchanged. Stop the rollout, and deploy corrected code or the version before.",
+    };
+  }
+  if (executor.runningMs >= stuckMs) {
+    yield {
+      kind: "stuck-call",
+      severity: "critical",
+      nodes: [node],
+      problem: `a call of a machine has run for ${Math.round(executor.runningMs / 1000)} seconds on node ${node}, and its other calls wait`,
+      remedy: "It is aborted at callLimitMs, and the node's log then names it. Correct its code, or split its work.",
+    };
+  }
+  for (const { name, abortedAgoMs = Infinity } of executor.figures?.machines ?? []) {
+    if (abortedAgoMs > recentAbortMs) continue;
+    yield {
+      kind: "aborted-call",
+      severity: "warning",
+      nodes: [node],
+      problem: `a call of the machine ${name} was aborted ${Math.round(abortedAgoMs / 1000)} seconds ago`,
+      remedy: `Its caller got CallAborted, and the log of node ${node} or that error says why. Correct its code, or split its work.`,
+    };
+  }
+}
+
+export function* jobProblems({ status }: AnsweringNode): Generator<Problem> {
+  const { queues = [], workflows = [] } = status.executor?.figures ?? {};
+  yield* problemOf(
+    "old-job",
+    "jobs wait for a worker",
+    queues.flatMap(({ name, oldestWaitingMs: ms = 0 }) =>
+      ms < oldJobMs ? [] : `for ${Math.floor(ms / 60_000)} minutes in ${nameOf("queue", name)}`,
+    ),
+    "Start workers for the queue, or more of them. A queue synod/workflows/NAME needs an instance that runs that workflow.",
+  );
+  yield* problemOf(
+    "dead-letters",
+    "there are dead letters",
+    queues.flatMap(({ name, dead }) => (dead === 0 ? [] : `${dead} in ${nameOf("queue", name)}`)),
+    "Read their errors, correct the cause, and retry or remove them. A queue synod/timers/NAME has the failed timers of that machine.",
+  );
+  yield* problemOf(
+    "paused-runs",
+    "runs are paused",
+    workflows.flatMap(({ name, counts: { paused } }) =>
+      paused === 0 ? [] : `${paused} of ${nameOf("workflow", name)}`,
+    ),
+    "Read the error of a run. Deploy code that fits its steps, and it continues by itself; or cancel it.",
+  );
+}
+
+/** One problem for all places, or none without a place. */
+function problemOf(kind: Problem["kind"], what: string, places: readonly string[], remedy: string): Problem[] {
+  if (places.length === 0) return [];
+  const problem = `${what}: ${places.slice(0, maxListed).join(", ")}${places.length > maxListed ? ", and more" : ""}`;
+  return [{ kind, severity: "warning", nodes: [], problem, remedy }];
+}
+
+function nameOf(kind: "queue" | "workflow", name: string): string {
+  return name === "" ? `other ${kind}s` : `the ${kind} ${JSON.stringify(name)}`;
+}
