@@ -64,6 +64,18 @@ test("a checkout holds, charges, waits, and mails or refunds", async () => {
   expect(keys).toEqual(["checkout/a/charge/1", "checkout/b/charge/1"]);
 });
 
+test("runs are listed from the newest, also up to a time, and if many have started in one millisecond", async () => {
+  await using cluster = testCluster();
+  const flow = cluster.workflow("flow");
+  const ids = Array.from({ length: 260 }, (_, index) => String(index));
+  await Promise.all(ids.map((id) => flow.start(0, { id })));
+  await cluster.advance(1000);
+  await flow.start(0, { id: "later" });
+  const startedUntil = (await flow.get("259"))?.startedAt;
+  const listed = await Array.fromAsync(flow.list({ isNewestFirst: true, startedUntil }));
+  expect(listed.map(({ id }) => id)).toEqual(ids.toReversed());
+});
+
 describe("a step", () => {
   test("is retried under one key, and takes no place during its backoff", async () => {
     await using cluster = testCluster();
@@ -83,7 +95,9 @@ describe("a step", () => {
     await cluster.advance(5000);
     expect(await slow.result()).toBe(3);
     expect(seen.filter((key) => key === "flow/slow/try/1")).toHaveLength(3);
-    expect((await flow.get("slow"))?.steps).toMatchObject([{ kind: "step", name: "try", attempts: 3 }]);
+    expect((await flow.get("slow"))?.steps).toMatchObject([
+      { kind: "step", name: "try", attempts: 3, isFailed: false },
+    ]);
   });
 
   test("throws the same errors live and in a replay", async () => {

@@ -37,6 +37,8 @@ export interface StepStatus {
   readonly attempts: number;
   /** Why its last failed attempt has failed. */
   readonly error: string | undefined;
+  /** Whether it has ended with that error. */
+  readonly isFailed: boolean;
   readonly startedAt: number;
   readonly endedAt: number | undefined;
   /** When its sleep, timeout or backoff ends. */
@@ -57,6 +59,8 @@ export interface RunListOptions extends QueryOptions {
   /** All states by default. */
   readonly state?: RunState | undefined;
   readonly isNewestFirst?: boolean | undefined;
+  /** Leaves out the runs that have started after this time, in milliseconds since 1970. */
+  readonly startedUntil?: number | undefined;
 }
 
 export interface WorkflowOf {
@@ -171,12 +175,13 @@ export class Workflow<
 
   /** The runs in one state or in all, by default beginning with the oldest. It reads them in pages, and lists none twice. */
   list(options: RunListOptions = {}): AsyncGenerator<RunSummary, void> {
-    requireKnown("list", options, { ...queryOptions, state: true, isNewestFirst: true });
-    const { state, isNewestFirst, ...query } = options;
+    requireKnown("list", options, { ...queryOptions, state: true, isNewestFirst: true, startedUntil: true });
+    const { state, isNewestFirst, startedUntil, ...query } = options;
+    if (startedUntil !== undefined) requireWhole("startedUntil", startedUntil, 0, Number.MAX_SAFE_INTEGER);
     if (state !== undefined && !states.includes(state)) {
       throw new RangeError(`state: expected one of ${states.join(", ")}, got ${state}`);
     }
-    const wanted = { states: state === undefined ? states : [state], isNewestFirst };
+    const wanted = { states: state === undefined ? states : [state], isNewestFirst, startedUntil };
     return leavable((signal) => this.#list(wanted, { ...query, signal }), query.signal);
   }
 
@@ -213,7 +218,7 @@ export class Workflow<
   }
 
   async *#list(
-    wanted: { readonly states: readonly RunState[]; readonly isNewestFirst: boolean | undefined },
+    wanted: Pick<RunListOptions, "isNewestFirst" | "startedUntil"> & { readonly states: readonly RunState[] },
     options: QueryOptions & { signal: AbortSignal },
   ): AsyncGenerator<RunSummary, void> {
     let from: number | undefined;
@@ -232,5 +237,6 @@ function statusOf(step: Partial<JournalEntry & OpenStep> & Omit<OpenStep, "until
   const { key, failures = 0, lastError, error = lastError, startedAt, endedAt, until } = step;
   const { kind, name } = partsOfKey(key);
   const isInBackoff = kind === "step" && until !== undefined;
-  return { kind, name, attempts: failures + (isInBackoff ? 0 : 1), error, startedAt, endedAt, until };
+  const isFailed = step.error !== undefined;
+  return { kind, name, attempts: failures + (isInBackoff ? 0 : 1), error, isFailed, startedAt, endedAt, until };
 }

@@ -76,18 +76,21 @@ export interface ListRequest {
   /** The `next` of the page before; undefined for the first one. */
   readonly from?: number | undefined;
   readonly isNewestFirst?: boolean | undefined;
+  readonly startedUntil?: number | undefined;
 }
 
 export function list(all: Workflows, { workflow: name, ...request }: ListRequest): RunList {
   const workflow = all.get(name);
   const { runs, next } = workflow === undefined ? { runs: [], next: undefined } : runsFrom(workflow, request);
-  const sorted = runs.map(summaryOf).toSorted((one, other) => one.startedAt - other.startedAt);
+  const sorted = runs
+    .toSorted((one, other) => one.group - other.group || one.startedAt - other.startedAt)
+    .map(summaryOf);
   return { runs: request.isNewestFirst === true ? sorted.toReversed() : sorted, next };
 }
 
 export function runsFrom(
   workflow: StoredWorkflow,
-  { states, from, isNewestFirst }: Omit<ListRequest, "workflow">,
+  { states, from, isNewestFirst, startedUntil = Infinity }: Omit<ListRequest, "workflow">,
 ): { readonly runs: readonly StoredRun[]; readonly next: number | undefined } {
   const lists = [...new Set(states)].map((state) => workflow.groups[state]);
   const inOrder = (one: number, other: number): number => (isNewestFirst === true ? other - one : one - other);
@@ -97,7 +100,7 @@ export function runsFrom(
   for (const group of [...groups].toSorted(inOrder)) {
     if (runs.length >= minListed) return { runs, next: group };
     const ids = lists.flatMap((each) => [...(each.get(group) ?? [])]);
-    runs.push(...ids.flatMap((id) => workflow.runs.get(id) ?? []));
+    runs.push(...ids.flatMap((id) => workflow.runs.get(id) ?? []).filter(({ startedAt }) => startedAt <= startedUntil));
   }
   return { runs, next: undefined };
 }
