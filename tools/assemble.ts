@@ -66,6 +66,7 @@ writeFileSync(join(root, "dist", "package.json"), JSON.stringify(JSON.parse(mani
 const load = "test-tools/bin/etcd-load";
 cpSync(join(root, "packages", load), join(root, "dist", load), { recursive: true });
 
-// The command serves the page of the playground.
-const page = "playground/dist/page";
-cpSync(join(root, "apps", page), join(root, "dist", page), { recursive: true });
+// The command serves these pages.
+for (const page of ["playground/dist/page", "console/dist/page"]) {
+  cpSync(join(root, "apps", page), join(root, "dist", page), { recursive: true });
+}

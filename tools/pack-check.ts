@@ -106,9 +106,9 @@ const synodTrial = (inside: readonly WorkspacePackage[], packed: ReadonlyMap<str
     ...sourcesOf(one).map((path) => join(folderOf(one), "dist", path)),
     ...[...one.bin.values()].map((path) => join(folderOf(one), path.replace(/js$/, "ts"))),
   ]);
-  // The page of the playground and the modules that programs and threads load first are bundles, without sources of the
+  // The web pages and the modules that programs and threads load first are bundles, without sources of the
   // same names.
-  const made = globSync(["playground/dist/page/**/*.js", `**/${bundled}/*.js`], { cwd: join(root, "dist") });
+  const made = globSync(["*/dist/page/**/*.js", `**/${bundled}/*.js`], { cwd: join(root, "dist") });
   const bundles = made.map((path) => path.replace(/js$/, "ts"));
   const relative = new Set([...sources.map((path) => path.slice("dist/".length)), ...bundles]);
   return { ...packageTrial(synod, [], packed.get(synod.name), relative), programs: "examples" };

@@ -22,6 +22,7 @@ const groups = [
     open: async () => (await import("./remote/commands.ts")).remoteClusterCommands,
   },
   { names: ["doctor"], open: async () => [(await import("./doctor/command.ts")).doctorCommand] },
+  { names: ["console"], open: async () => [(await import("./console/command.ts")).consoleCommand] },
   { names: ["history"], open: async () => [(await import("./history/history-command.ts")).historyCommand] },
   {
     names: ["restore-prefix"],

@@ -1,9 +1,7 @@
 /** `synod history KEY` prints the changes of a key that the store still has, with their times. */
-import { internalsOf } from "@synod/client/internal";
 import { attempt } from "@synod/cli/failure";
-import type { KeyValueClient } from "@synod/client";
 import { showJson, textOrBase64 } from "@synod/client/internal/prompt";
-import { markOf, StoreError, type KeyChange, type KeyRecord, type TimeMark } from "@synod/machines/internal";
+import type { KeyChange, TimeMark } from "@synod/machines/internal";
 import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
@@ -12,49 +10,9 @@ import { json, wholeNumber } from "@synod/cli/command-line";
 import { print } from "@synod/cli/output";
 import { explained, following, place, reach, type Place } from "../remote/reach.ts";
 import { showTime } from "../time-flag.ts";
-import { changesUntilNow, marksOf } from "./past.ts";
+import { readHistory, timeOf, type KeyHistory } from "./key-history.ts";
+import { marksOf } from "./past.ts";
 import { base64, counted, readKey, shortValue } from "./typed-key.ts";
-
-interface KeyHistory {
-  /** The oldest revision whose changes were read. */
-  readonly begin: number;
-  /** The version from before that revision, if the key existed then. */
-  readonly before: KeyRecord | undefined;
-  /** The number of changes that were left out, because there are enough newer ones. */
-  readonly omitted: number;
-  readonly changes: readonly KeyChange[];
-}
-
-/** A full history loses its oldest revision with each write, so each further attempt begins later. */
-async function readHistory(client: KeyValueClient, key: Uint8Array, limit: number): Promise<KeyHistory> {
-  let begin = Math.max(1, (await internalsOf(client).status()).compacted);
-  for (let margin = 0; ; margin = 2 * margin + 1) {
-    try {
-      return await readFrom(client, key, begin, limit);
-    } catch (failure) {
-      if (!(failure instanceof StoreError && failure.reason === "compacted")) throw failure;
-      begin = Math.min(failure.revision + margin, (await internalsOf(client).status()).revision);
-    }
-  }
-}
-
-async function readFrom(client: KeyValueClient, key: Uint8Array, begin: number, limit: number): Promise<KeyHistory> {
-  let [before] = (await client.range({ key })).records;
-  const changes: KeyChange[] = [];
-  let count = 0;
-  for await (const revision of changesUntilNow(client, { key, from: begin, previous: true })) {
-    for (const { kind, record, previous } of revision.changes) {
-      if (count++ === 0) before = previous;
-      if (changes.push({ kind, record }) > limit) changes.shift();
-    }
-  }
-  return { begin, before, omitted: count - changes.length, changes };
-}
-
-/** Undefined if the revision has no mark yet, or is older than all marks. */
-function timeOf(marks: readonly TimeMark[], revision: number): number | undefined {
-  return revision < (marks[0]?.revision ?? Infinity) ? undefined : markOf(marks, revision)?.atMs;
-}
 
 function showHistory({ begin, before, omitted, changes }: KeyHistory, marks: readonly TimeMark[]): string {
   const marked = marks.at(-1)?.revision ?? Infinity;

@@ -8,7 +8,7 @@ import { revisionTimes, type TimeMark } from "@synod/machines/internal";
 export const patiently = { deadlineMs: 20_000 } as const;
 
 /** The times of revisions, or the reason why the cluster records none. */
-export async function marksOf(cluster: RemoteCluster): Promise<readonly TimeMark[] | string> {
+export async function marksOf(cluster: Pick<RemoteCluster, "machineClient">): Promise<readonly TimeMark[] | string> {
   try {
     return await recordOf(cluster, revisionTimes).marks(undefined);
   } catch (failure) {

@@ -1,28 +1,15 @@
 /** Serves the built playground to this machine only. */
-import { readdirSync, readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { extname, join, posix, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { ProgramError } from "@synod/cli/failure";
+import { readBuiltPage, type PageFile } from "../built-page.ts";
 import { pagesOf } from "./chapter-pages.ts";
 
 /** The page is beside this program, both in the workspace and in the package `synod`. */
 const built = fileURLToPath(new URL("../../../playground/dist/page/", import.meta.url));
-
-const types: Readonly<Record<string, string>> = {
-  ".html": "text/html; charset=utf-8",
-  ".js": "text/javascript; charset=utf-8",
-  ".css": "text/css; charset=utf-8",
-  ".jpg": "image/jpeg",
-};
-
-interface PageFile {
-  readonly type: string;
-  readonly bytes: Buffer;
-}
 
 /**
  * Serves the page until the scope closes, and returns its address. Port 0 means any free port. Fails when the port is
@@ -46,16 +33,7 @@ export const servePage = Effect.fnUntraced(function* (
  * @throws Error when the page is missing or incomplete
  */
 export function readPage(folder = built, address?: URL): ReadonlyMap<string, PageFile> {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  const pairs = files.map(({ parentPath, name }) => {
-    const file = join(parentPath, name);
-    const path = posix.join("/", ...file.slice(folder.length).split(sep));
-    return [path, { type: types[extname(name)] ?? "application/octet-stream", bytes: readFileSync(file) }] as const;
-  });
-  const page = new Map(pairs);
-  const index = page.get("/index.html");
-  // An interrupted build leaves an empty folder.
-  if (index === undefined) throw new Error(`${folder} has no index.html`);
+  const { page, index } = readBuiltPage(folder);
   for (const [name, text] of pagesOf(index.bytes.toString(), address)) {
     page.set(`/${name}`, { type: index.type, bytes: Buffer.from(text) });
   }

@@ -12,6 +12,7 @@ import {
   type KeysFrom,
   type ShellCommands,
 } from "@synod/client/internal/prompt";
+import { offerConsole } from "../console/prompt.ts";
 import { decreeCommands } from "./decree-commands.ts";
 import { transactionCommands } from "./transaction-commands.ts";
 import { valueCommands } from "./value-commands.ts";
@@ -98,11 +99,20 @@ function valuesOf(cluster: Cluster): ServiceCommands {
 
 function storeOf(cluster: Cluster): ServiceCommands {
   const client = cluster.client();
+  const page = offerConsole(cluster);
   const first = sendsMessages(cluster) ? "send 1 hello, messages 2, put city Vienna" : "put city Vienna, get city";
   return {
-    commands: { ...commandsOf({ ...storeVerbs, entries: entriesVerb }, client), ...commandsOf(revisionVerbs, client) },
-    hint: (node) => `Try: ${first}, kill ${node}, get city, status, restart ${node}.`,
+    commands: {
+      ...commandsOf({ ...storeVerbs, entries: entriesVerb }, client),
+      ...commandsOf(revisionVerbs, client),
+      console: page.command,
+    },
+    hint: (node) =>
+      `Try: ${first}, kill ${node}, get city, status, restart ${node}.\nconsole shows the cluster in your browser.`,
     keysFrom: keysOf(client),
-    close: () => client.close(),
+    close: () => {
+      page.close();
+      client.close();
+    },
   };
 }

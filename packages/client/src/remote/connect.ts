@@ -145,6 +145,11 @@ export class RemoteCluster implements AsyncDisposable {
     return this.#network.cluster.machine;
   }
 
+  /** False if the credentials of this client allow only reading. */
+  get mayWrite(): boolean {
+    return this.#writeRefusal === undefined;
+  }
+
   /** Whether the protocol has plain messages. */
   get sendsMessages(): boolean {
     return this.#network.cluster.access.requests === "member";

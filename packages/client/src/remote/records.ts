@@ -22,11 +22,11 @@ const codec = {
   readAnswer: readPlainData,
 };
 
-const sessions = new WeakMap<RemoteCluster, MachineClient<RecordCall, unknown, RecordCall, unknown>>();
+const sessions = new WeakMap<object, MachineClient<RecordCall, unknown, RecordCall, unknown>>();
 
 /** The client closes with the cluster. */
 export function recordOf<Definition extends RecordDefinition>(
-  cluster: RemoteCluster,
+  cluster: Pick<RemoteCluster, "machineClient">,
   { name: record, commands, queries }: Definition,
 ): RecordClient<Definition> {
   const session = sessions.get(cluster) ?? cluster.machineClient(codec);

@@ -1,0 +1,205 @@
+import { FinalError } from "@synod/client";
+import type { Locator, Page } from "playwright-core";
+import { afterAll, afterEach, beforeEach, expect, test, vi } from "vitest";
+import { openShop } from "./shop.ts";
+
+/** The provider refuses each of these paths once. */
+const refusals = new Map([
+  ["/charge/ada", 503],
+  ["/ship/ada", 402],
+]);
+const shop = await openShop((path) => {
+  const status = refusals.get(path) ?? 200;
+  refusals.delete(path);
+  return status;
+});
+await shop.post("/order/ada/12");
+const { cluster } = shop;
+const store = cluster.client();
+const page: Page = await shop.browser.newPage();
+const errors: string[] = [];
+page.setDefaultTimeout(60_000);
+page.on("pageerror", ({ message }) => errors.push(message));
+page.on("console", (message) => /Content Security|Trusted/.test(message.text()) && errors.push(message.text()));
+await page.goto(shop.link);
+
+const open = (address: string, link = shop.link) => page.goto(link.replace(/#.*/, `#${address}`));
+const follow = (name: string) => page.getByRole("link", { name, exact: true }).first().click();
+const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
+const see = (text: string | RegExp) => page.getByText(text).first().waitFor();
+const until = (check: () => Promise<unknown>) => vi.waitUntil(check, { timeout: 60_000 });
+const hasFocus = (element: Locator) => element.evaluate((each) => each.matches(":focus"));
+
+async function tabTo(element: Locator): Promise<void> {
+  await element.waitFor();
+  for (let presses = 0; !(await hasFocus(element)); presses++) {
+    expect(presses).toBeLessThan(40);
+    await page.keyboard.press("Tab");
+  }
+}
+
+beforeEach(() => page.setViewportSize({ width: 1100, height: 700 }));
+afterEach(() => expect(errors.splice(0)).toEqual([]));
+afterAll(() => shop.close());
+
+test("the link leads to the nodes and the doctor's findings, and its token leaves the address", async () => {
+  await page.getByRole("heading", { name: "Node 1 leader" }).waitFor();
+  await see("the cluster has no continuous backup");
+  expect(page.url()).toMatch(/\/#nodes$/);
+});
+
+test("with only the console, one can find why an order of the shop is stuck, and get it going", async () => {
+  await follow("Workflows");
+  await follow("checkout");
+  await follow("ada");
+  await see("Waits for this signal");
+  expect(await page.getByRole("list", { name: "Steps" }).innerText()).toMatch(
+    /seats\.hold.*charge.*Done after 2 attempts.*the provider has answered 503.*confirmed.*times out in 1\d min/s,
+  );
+  await press("Send a signal…");
+  await page.getByLabel("Value").fill("yes");
+  await press("Send the signal");
+  await see("expected JSON");
+  await page.getByLabel("Value").fill("true");
+  await press("Send the signal");
+  await page
+    .getByRole("listitem")
+    .filter({ hasText: /ship.*Failed.*declined/ })
+    .waitFor();
+  await press("Retry…");
+  await press("Retry the run");
+  await see('"shipped"');
+  expect(await shop.post("/status/ada")).toBe("shipped");
+
+  await follow("Machines");
+  await follow("seats");
+  await see('"12"');
+});
+
+test("a run is cancelled by keyboard, and only after the confirmation", async () => {
+  await shop.post("/order/bob/13");
+  await open("nodes");
+  for (const name of ["Workflows", "checkout", "bob"]) {
+    await tabTo(page.getByRole("link", { name, exact: true }));
+    await page.keyboard.press("Enter");
+    await page.getByRole("heading", { name, exact: true }).waitFor();
+  }
+  const cancel = page.getByRole("button", { name: "Cancel…" });
+  await tabTo(cancel);
+  // A second Enter by mistake goes back.
+  for (const key of ["Escape", "Enter"]) {
+    await page.keyboard.press("Enter");
+    await page.getByRole("dialog").waitFor();
+    await page.keyboard.press(key);
+    await page.locator("dialog").waitFor({ state: "detached" });
+    expect(await hasFocus(cancel)).toBe(true);
+  }
+  expect(await shop.post("/status/bob")).not.toBe("cancelled");
+  await page.keyboard.press("Enter");
+  await tabTo(page.getByRole("button", { name: "Cancel the run" }));
+  await page.keyboard.press("Enter");
+  await see("The run was cancelled.");
+  expect(await shop.post("/status/bob")).toBe("cancelled");
+});
+
+test("keys come in pages with addresses, and updates move neither the focus nor the page", async () => {
+  await Promise.all(Array.from({ length: 60 }, (_, index) => store.put(`city/${100 + index}`, "old")));
+  await open("keys");
+  await page.getByLabel("Prefix").fill("city/");
+  await press("Find");
+  await page.waitForURL(/prefix/);
+  const link = page.getByRole("link", { name: "city/140" });
+  await link.focus();
+  const place = await link.boundingBox();
+  await Promise.all([store.put("city/0", "above"), store.put("city/140", "new")]);
+  await Promise.all([see("above"), see(/^new$/)]);
+  expect(await hasFocus(link)).toBe(true);
+  expect((await link.boundingBox())?.y).toBeCloseTo(place?.y ?? NaN, -0.5);
+
+  await link.click();
+  await see("History");
+  expect(await page.locator("tbody code").allInnerTexts()).toEqual(["new", "old"]);
+  await page.goBack();
+  await follow("Next page");
+  await page.reload();
+  await see("city/159");
+  expect(await page.locator("tbody tr").count()).toBe(11);
+});
+
+test("runs come in pages, beginning with the newest", async () => {
+  const idle = cluster.workflow("idle");
+  await Promise.all(Array.from({ length: 120 }, (_, index) => idle.start(0, { id: String(index) })));
+  await open("runs?workflow=idle");
+  const listed: string[] = [];
+  for (let first = 119; first >= 0; first -= 50) {
+    if (first < 119) await follow("Next page");
+    await page.getByRole("link", { name: String(first), exact: true }).waitFor();
+    listed.push(...(await page.locator("tbody a").allInnerTexts()));
+  }
+  expect(listed).toEqual(Array.from({ length: 120 }, (_, index) => String(119 - index)));
+});
+
+test("hostile text stays text, and fits a phone", async () => {
+  const text = `<img src=x onerror=alert(1)>"'&#?%/${"w".repeat(50)}`;
+  const fail = (): never => {
+    throw new FinalError(text);
+  };
+  const queue = cluster.queue(text);
+  await store.put(text, text);
+  await queue.add(text, { id: text });
+  const worker = queue.work(fail, { onError: () => {} });
+  await using workflow = cluster.workflow(text, (run, _: string) => run.step(text, fail), { onError: () => {} });
+  await expect((await workflow.start(text, { id: text })).result()).rejects.toThrow(text);
+  await using _schedule = await cluster.schedule(text, { cron: "0 3 * * *" }, () => {});
+  await using _lock = await store.lock(text);
+  await until(async () => (await queue.counts()).dead === 1);
+  await worker.close();
+
+  await page.setViewportSize({ width: 360, height: 700 });
+  const check = async (): Promise<void> => {
+    await page.locator(".live").getByText("<img src=x").first().waitFor();
+    expect(await page.locator("img").count()).toBe(0);
+    expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(360);
+  };
+  const paths = { Keys: [text], Schedules: [], Locks: [], Workflows: [text, text], Queues: ["1 dead", text] };
+  for (const [section, links] of Object.entries(paths)) {
+    for (const name of [section, ...links]) {
+      await page
+        .locator(name === section ? "header" : "table")
+        .getByRole("link", { name, exact: true })
+        .click();
+      await check();
+    }
+  }
+  await press("Retry…");
+  await check();
+  await press("Retry the job");
+  await see("The job is back in its queue.");
+  expect(await queue.counts()).toMatchObject({ waiting: 1, dead: 0 });
+});
+
+test("shows nothing without its token, and offers no actions with read-only credentials", async () => {
+  await shop.post("/order/eve/14");
+  await open("workflows", shop.readerLink);
+  await see("This page needs its link");
+  await page.goto(shop.readerLink);
+  await see("read-only");
+  await open("run?workflow=checkout&id=eve", shop.readerLink);
+  await see("Waits for this signal");
+  expect(await page.getByRole("button").count()).toBe(0);
+
+  const { origin, hash } = new URL(shop.readerLink);
+  const headers = { authorization: hash.replace("#token=", "Bearer ") };
+  const body = JSON.stringify({ workflow: "checkout", id: "eve" });
+  expect((await fetch(`${origin}/api/cancel-run`, { method: "POST", headers, body })).status).toBe(403);
+});
+
+test("says when the cluster does not answer, until it does again", async () => {
+  await open("workflows");
+  await see("checkout");
+  shop.instance.kill("SIGSTOP");
+  const alert = page.getByRole("alert");
+  expect(await alert.innerText()).toMatch(/The cluster does not answer.*may no longer be true/s);
+  shop.instance.kill("SIGCONT");
+  await alert.waitFor({ state: "detached" });
+});

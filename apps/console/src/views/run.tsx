@@ -1,0 +1,116 @@
+/** One run of a workflow: why it is where it is, and what can be done about that. */
+import type { RunDetails, RunName } from "@synod/cli/console-api";
+import type { JSX } from "preact";
+import { linkTo, type Parameters } from "../address.ts";
+import { Offer, type Question } from "../confirmation.tsx";
+import { Live } from "../live.tsx";
+import { Badge, Facts, Heading, Value } from "../parts.tsx";
+import { act } from "../server.ts";
+import { counted, showDuration, showTime } from "../words.ts";
+import { Timeline } from "./timeline.tsx";
+
+export function Run({ parameters }: { readonly parameters: Parameters }): JSX.Element {
+  const { workflow = "", id = "" } = parameters;
+  return (
+    <>
+      <Heading
+        title={id}
+        trail={[
+          ["Workflows", linkTo("workflows")],
+          [workflow, linkTo("runs", { workflow })],
+        ]}
+      />
+      <Live view="run" parameters={parameters}>
+        {({ run }) =>
+          run === undefined ? (
+            <p class="card empty">The workflow has no run with this id. An ended run is kept for a day by default.</p>
+          ) : (
+            <Details name={{ workflow, id }} run={run} />
+          )
+        }
+      </Live>
+    </>
+  );
+}
+
+function Details({ name, run }: { readonly name: RunName; readonly run: RunDetails }): JSX.Element {
+  const { state, startedAt, endedAt, error, earlier, later } = run;
+  const duration = showDuration((endedAt ?? Date.now()) - startedAt);
+  return (
+    <>
+      <div class="summary">
+        <Facts facts={{ State: <Badge state={state} />, Started: showTime(startedAt), Duration: duration }} />
+        <div class="buttons">
+          {(state === "failed" || state === "paused") && <Offer label="Retry…" question={retrying(name, run)} />}
+          {endedAt === undefined && <Offer label="Send a signal…" question={signalling(name, run)} />}
+          {endedAt === undefined && <Offer label="Cancel…" question={cancelling(name)} />}
+        </div>
+      </div>
+      {error !== undefined && <p class={`callout ${state === "paused" ? "warn" : "bad"}`}>{error}</p>}
+      <section>
+        <h2>Steps</h2>
+        <Timeline run={run} />
+        <nav class="pages" aria-label="Pages">
+          {earlier > 0 && (
+            <a href={linkTo("run", { ...name, before: String(earlier) })}>{counted(earlier, "earlier step")}</a>
+          )}
+          {later > 0 && <a href={linkTo("run", { ...name })}>The latest steps</a>}
+        </nav>
+      </section>
+      <Value title="Input" text={run.input} />
+      <Value title="Result" text={run.result} />
+    </>
+  );
+}
+
+function retrying(name: RunName, { state }: RunDetails): Question {
+  return {
+    verb: "Retry the run",
+    title: `Retry the run ${name.id}?`,
+    consequence:
+      state === "paused"
+        ? "It is replayed now. It pauses again unless the code of an instance matches its steps."
+        : "It continues at its failed step, which gets all its attempts again. Steps that have succeeded do not run again.",
+    perform: () => act("retry-run", name),
+    done: "The run is being retried.",
+  };
+}
+
+function signalling(name: RunName, { waitsFor }: RunDetails): Question {
+  return {
+    verb: "Send the signal",
+    title: `Send a signal to the run ${name.id}?`,
+    consequence: "The run takes it when it waits for a signal with this name. It cannot be taken back.",
+    fields: (
+      <>
+        <label>
+          Name
+          <input
+            name="name"
+            required
+            defaultValue={waitsFor.findLast(({ kind }) => kind === "signal")?.name ?? ""}
+            autocomplete="off"
+          />
+        </label>
+        <label>
+          Value, as JSON
+          <input name="value" required defaultValue="true" autocomplete="off" spellcheck={false} />
+        </label>
+      </>
+    ),
+    perform: (field) => act("signal-run", { ...name, name: field("name"), value: field("value") }),
+    done: "The signal was sent.",
+  };
+}
+
+function cancelling(name: RunName): Question {
+  return {
+    verb: "Cancel the run",
+    title: `Cancel the run ${name.id}?`,
+    consequence:
+      "It ends at once and for good, and so do its children. No catch or finally runs, so nothing is undone.",
+    isDestructive: true,
+    perform: () => act("cancel-run", name),
+    done: "The run was cancelled.",
+  };
+}

@@ -1,0 +1,21 @@
+/** All that the console can change. The cluster refuses these if the credentials allow only reading. */
+import type { Actions, Outcome } from "@synod/cli/console-api";
+import { fromReadableJson } from "@synod/client/internal";
+import type { Asked } from "./request.ts";
+import type { Source } from "./source.ts";
+
+export function actionsOf({ cluster }: Source): Readonly<Record<keyof Actions, (asked: Asked) => Promise<Outcome>>> {
+  const action = (perform: (asked: Asked, id: string) => Promise<boolean>) => async (asked: Asked) => ({
+    isDone: await perform(asked, asked.text("id")),
+  });
+  const workflowOf = (asked: Asked) => cluster.workflow(asked.text("workflow"));
+  // Without the signal of the request: a confirmed action goes on if the page is closed.
+  return {
+    "retry-job": action((asked, id) => cluster.queue(asked.text("queue")).retry(id)),
+    "retry-run": action((asked, id) => workflowOf(asked).retry(id)),
+    "cancel-run": action((asked, id) => workflowOf(asked).cancel(id)),
+    "signal-run": action((asked, id) =>
+      workflowOf(asked).signal(id, asked.text("name"), fromReadableJson(asked.json("value"))),
+    ),
+  };
+}

@@ -1,0 +1,46 @@
+/** The views of the key-value store. */
+import type { Views } from "@synod/cli/console-api";
+import type { KeyChange, KeyValueClient } from "@synod/client";
+import { exactText, visibleBytes } from "@synod/client/internal/prompt";
+import { readHistory, timeOf } from "../history/key-history.ts";
+import { marksOf } from "../history/past.ts";
+import { readKey, shortValue } from "../history/typed-key.ts";
+import { pageRows, type Asked } from "./request.ts";
+import type { Source } from "./source.ts";
+
+const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
+
+export async function keysView(client: KeyValueClient, asked: Asked): Promise<Views["keys"]> {
+  const [prefix, from] = [asked.optional("prefix") ?? "", asked.optional("from")];
+  const after = from === undefined ? undefined : readKey(from, true);
+  const [{ entries, next }, count] = await Promise.all([
+    client.entriesBytes(prefix, { ...asked.options, after, limit: pageRows }),
+    client.count(prefix, asked.options),
+  ]);
+  const rows = entries.map(({ key, value }) => {
+    const text = exactText(key);
+    return {
+      name: text === undefined ? { base64: base64Of(key) } : { key: text },
+      key: shortValue(key),
+      value: shortValue(value),
+    };
+  });
+  return { rows, next: next && base64Of(next), count };
+}
+
+export async function keyView({ cluster }: Source, client: KeyValueClient, asked: Asked): Promise<Views["key"]> {
+  const base64 = asked.optional("base64");
+  const key = readKey(base64 ?? asked.text("key"), base64 !== undefined);
+  const value = await client.getBytes(key, asked.options);
+  const [{ begin, before, omitted, changes }, marks] = await Promise.all([
+    readHistory(client, key, pageRows),
+    marksOf(cluster),
+  ]);
+  const earlier: KeyChange[] = before === undefined || omitted > 0 ? [] : [{ kind: "put", record: before }];
+  const rows = [...earlier, ...changes].map(({ kind, record }) => ({
+    revision: record.modRevision,
+    at: typeof marks === "string" ? undefined : timeOf(marks, record.modRevision),
+    value: kind === "delete" ? undefined : shortValue(record.value),
+  }));
+  return { value: value && visibleBytes(value), changes: rows.reverse(), omitted, begin };
+}

@@ -1,0 +1,34 @@
+/** All that the console can read. */
+import type { Views } from "@synod/cli/console-api";
+import { jobsView, jobView } from "./jobs.ts";
+import { keysView, keyView } from "./keys.ts";
+import { nodeRowsOf } from "./nodes.ts";
+import type { Asked } from "./request.ts";
+import { runsView, runView } from "./runs.ts";
+import type { Source } from "./source.ts";
+import { stateView } from "./state.ts";
+
+export function viewsOf(source: Source): { readonly [View in keyof Views]: (asked: Asked) => Promise<Views[View]> } {
+  const { cluster, name, mayWrite, problems } = source;
+  const [store, inspector] = [cluster.client(), cluster.inspect()];
+  return {
+    session: async () => ({ cluster: name, mayWrite }),
+    nodes: async () => ({ nodes: nodeRowsOf(await cluster.status(), source) }),
+    findings: async () => ({ problems: await problems?.() }),
+    keys: (asked) => keysView(store, asked),
+    key: (asked) => keyView(source, store, asked),
+    machines: async ({ options }) => ({
+      machines: await inspector.machines(options),
+      executorNode: await inspector.executorNode(options),
+    }),
+    state: (asked) => stateView(inspector, asked),
+    queues: async ({ options }) => ({ queues: await inspector.queues(options) }),
+    jobs: (asked) => jobsView(cluster.queue(asked.text("queue")), asked),
+    job: (asked) => jobView(cluster.queue(asked.text("queue")), asked),
+    workflows: async ({ options }) => ({ workflows: await inspector.workflows(options) }),
+    runs: (asked) => runsView(cluster.workflow(asked.text("workflow")), asked),
+    run: (asked) => runView(cluster.workflow(asked.text("workflow")), asked),
+    schedules: async ({ options }) => ({ schedules: await inspector.schedules(options) }),
+    locks: async ({ options }) => ({ locks: await inspector.locks(options) }),
+  };
+}
