@@ -88,6 +88,7 @@ export class Executor {
     const loaded = isInCharge ? [...this.#machines.loaded] : [];
     const answers = this.#queries.endTurn(hasFollowed || loaded.some(({ writes }) => writes.length > 0));
     const nowMs = this.#host.nowMs();
+    this.#steps.stopTiming(nowMs);
     for (const data of loaded) data.endTurn(this.#batch, nowMs, this.#host.pieceBytes);
     const wakeAtMs = loaded.some(({ isRebasing }) => isRebasing) ? nowMs : Math.min(timerAtMs, this.#queries.wakeAtMs);
     return {

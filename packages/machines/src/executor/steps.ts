@@ -23,6 +23,8 @@ export class Steps {
   /** The aborts whose steps have failed here. */
   readonly #met = new Set<Abort>();
   #usage = new Map<string, Usage>();
+  /** The machine of the last steps. Reading the clock for each of them would cost a small command 4 %. */
+  #timed: { readonly machine: string; readonly usage: Usage; readonly sinceMs: number } | undefined;
 
   constructor(host: ExecutorHost, notify: (notice: string) => void) {
     this.#host = host;
@@ -32,6 +34,12 @@ export class Steps {
   /** Grows when a step fails that has ended an executor. */
   get abortedCount(): number {
     return this.#met.size;
+  }
+
+  /** Called after the last step of a turn. */
+  stopTiming(nowMs: number): void {
+    if (this.#timed !== undefined) this.#timed.usage.callMs += nowMs - this.#timed.sinceMs;
+    this.#timed = undefined;
   }
 
   /** By machine, since this was last called. */
@@ -54,7 +62,10 @@ export class Steps {
   run<Result>(step: Step, machine: string, call: string, work: () => Result): Result {
     const abort = this.#aborts.length === 0 ? undefined : this.#abortOf(step);
     if (abort !== undefined) throw this.#failureOf(abort, machine, call);
-    const [outer, usage, startMs] = [this.#present, this.#usageOf(machine), this.#host.nowMs()];
+    const outer = this.#present;
+    // A machine may begin within a command, whose time then includes that.
+    const usage = outer === noStep ? this.#time(machine) : this.#usageOf(machine);
+    usage.calls += 1;
     this.#enter(step);
     try {
       return work();
@@ -65,10 +76,17 @@ export class Steps {
       throw new CallAborted({ machine, call, reason: "stack", detail: "it ran out of stack", frames });
     } finally {
       this.#enter(outer);
-      usage.calls += 1;
-      // A machine may begin within a command, whose time then includes that.
-      if (outer === noStep) usage.callMs += this.#host.nowMs() - startMs;
     }
+  }
+
+  /** The time from now on counts for this machine. */
+  #time(machine: string): Usage {
+    if (this.#timed?.machine !== machine) {
+      const sinceMs = this.#host.nowMs();
+      this.stopTiming(sinceMs);
+      this.#timed = { machine, usage: this.#usageOf(machine), sinceMs };
+    }
+    return this.#timed.usage;
   }
 
   #usageOf(machine: string): Usage {
