@@ -1,7 +1,8 @@
 /** What passes between the thread of an executor and that of its replica. */
-import type { FailedBegin, Figures, Need, TurnResult } from "@synod/machines/internal";
+import type { Need, TurnResult } from "@synod/machines/internal";
 import type { MessagePort } from "node:worker_threads";
 import type { DefinitionsModule } from "../control.ts";
+import type { FiguresMessage } from "./reports.ts";
 
 export interface ExecutorSettings {
   readonly modules: readonly DefinitionsModule[];
@@ -18,12 +19,6 @@ export const progressField = { count: 0, isRunning: 1, step: 2, end: 5 } as cons
 
 /** In place of the kind of the step that runs. Only work that a call has left behind keeps the thread busy then. */
 export const betweenTurns = -1;
-
-export interface FiguresMessage {
-  /** Undefined unless it is in charge. */
-  readonly figures: Figures | undefined;
-  readonly failedBegins: readonly FailedBegin[];
-}
 
 export type ExecutorMessage =
   /** It has imported the modules. */

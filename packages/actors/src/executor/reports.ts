@@ -2,7 +2,12 @@
 import type { FailedBegin, Figures, MachineFigures } from "@synod/machines/internal";
 import { performance } from "node:perf_hooks";
 import type { Worker } from "node:worker_threads";
-import type { FiguresMessage } from "./messages.ts";
+
+export interface FiguresMessage {
+  /** Undefined unless it is in charge. */
+  readonly figures: Figures | undefined;
+  readonly failedBegins: readonly FailedBegin[];
+}
 
 export interface MachineReport extends MachineFigures {
   /** The time since its last aborted call. */
