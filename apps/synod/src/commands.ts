@@ -21,6 +21,10 @@ const groups = [
     ],
     open: async () => (await import("./remote/commands.ts")).remoteClusterCommands,
   },
+  {
+    names: ["machines", "jobs", "runs", "schedules", "locks"],
+    open: async () => (await import("./inspect/commands.ts")).inspectingCommands,
+  },
   { names: ["doctor"], open: async () => [(await import("./doctor/command.ts")).doctorCommand] },
   { names: ["console"], open: async () => [(await import("./console/command.ts")).consoleCommand] },
   { names: ["history"], open: async () => [(await import("./history/history-command.ts")).historyCommand] },

@@ -3,11 +3,11 @@ import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 
 /** After Ctrl-C, a command gets a moment to cancel its work on the nodes, and to say whether it may still take effect. */
-export function cancellable(run: (signal: AbortSignal) => Promise<Reply>): Effect.Effect<Reply> {
+export function cancellable<Given extends Reply>(run: (signal: AbortSignal) => Promise<Given>): Effect.Effect<Given> {
   return Effect.callback((resume, signal) => {
     const running = run(signal);
     void running.then((reply) => resume(Effect.succeed(reply)));
-    return Effect.promise(() => running).pipe(
+    return Effect.promise((): Promise<Reply> => running).pipe(
       Effect.flatMap((reply) => ("refusal" in reply ? Console.error(showError(reply.refusal)) : Effect.void)),
       Effect.timeoutOption("1 second"),
       Effect.asVoid,

@@ -5,6 +5,7 @@ import type { StatePage, StateRequest, WorkflowSummary } from "@synod/machines/i
 import { encodePlaces, readPlaces, type Place } from "@synod/store/internal";
 import type { QueryOptions } from "../base/admission.ts";
 import { queryOptions, requireKnown } from "../base/known-options.ts";
+import { nameIn } from "../key-value/leased-key.ts";
 import type { MachineClients } from "../machines/machine-clients.ts";
 import type { Connection } from "../session/connection.ts";
 import type { ClusterStatus } from "../status.ts";
@@ -20,9 +21,10 @@ export interface LockClient {
   readonly ttlMs: number;
 }
 
-/** A lock, a semaphore or an election. */
 export interface LockSummary {
   readonly name: string;
+  /** An election is a lock. */
+  readonly kind: "lock" | "semaphore";
   /** The number of clients that can hold it at the same time. */
   readonly size: number;
   readonly holders: readonly LockClient[];
@@ -121,7 +123,8 @@ export class Inspector {
         byName.set(place.name, (byName.get(place.name) ?? new Map()).set(place.id, place));
       [from, hasMore] = [from + page.places.length, page.hasMore];
     }
-    return [...byName.keys()].toSorted().map((name) => lockOf(name, [...(byName.get(name)?.values() ?? [])]));
+    const locks = Array.from(byName, ([key, places]) => lockOf(key, [...places.values()]));
+    return locks.toSorted((one, other) => (one.name < other.name ? -1 : 1));
   }
 
   #ask(query: string, input: unknown, options: QueryOptions | undefined): Promise<unknown> {
@@ -150,8 +153,15 @@ async function allPages<Summary>(read: (after: string) => Promise<NamePage<Summa
   return all;
 }
 
-function lockOf(name: string, places: readonly Place[]): LockSummary {
+function lockOf(key: string, places: readonly Place[]): LockSummary {
   const clients = places.map(({ holder, token, ttlMs }) => ({ holder, token, ttlMs }));
   const [holders, waiters] = [clients.filter(({ token }) => token > 0), clients.filter(({ token }) => token === 0)];
-  return { name, size: places[0]?.size ?? 1, holders, waiters };
+  const semaphore = nameIn("semaphore", key);
+  return {
+    name: semaphore ?? key,
+    kind: semaphore === undefined ? "lock" : "semaphore",
+    size: places[0]?.size ?? 1,
+    holders,
+    waiters,
+  };
 }

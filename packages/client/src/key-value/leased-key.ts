@@ -180,6 +180,12 @@ export function prefixOf(kind: string, name: string): string {
   return `\0${kind}/${requireName(name).replaceAll("\0", "\0\0")}\0 `;
 }
 
+/** The reverse of `prefixOf`. Undefined if the prefix is of another kind. */
+export function nameIn(kind: string, prefix: string): string | undefined {
+  const name = prefix.slice(`\0${kind}/`.length, -"\0 ".length).replaceAll("\0\0", "\0");
+  return prefixOf(kind, name) === prefix ? name : undefined;
+}
+
 /** Programs in JavaScript may pass something else, such as a setting that is missing. @throws TypeError */
 export function requireName(name: unknown): string {
   if (typeof name === "string") return name;

@@ -1,0 +1,114 @@
+/** `synod jobs`: lists queues and their jobs, and retries or removes a job. */
+import type { CompletedJob, JobInfo, JobState } from "@synod/client";
+import { NameNotFound } from "@synod/client/internal";
+import * as Option from "effect/Option";
+import * as Command from "effect/cli/Command";
+import * as Flag from "effect/cli/Flag";
+import { answering, commonFlags, described, firstOf, limitFlag, maxCompared, requireName, word } from "./answering.ts";
+import type { Asking } from "./answering.ts";
+import { fields, moreLines, shortData, showData, showDuration, table } from "./text.ts";
+
+/** Those that need an operator come first. */
+const states = ["dead", "active", "waiting", "delayed"] as const;
+const queueWord = word("QUEUE", "The name of a queue");
+const jobWords = { queue: queueWord, id: word("ID", "The id of a job"), ...commonFlags };
+
+interface JobName {
+  readonly queue: string;
+  readonly id: string;
+}
+
+const queues = Command.make(
+  "queues",
+  commonFlags,
+  answering(async ({ cluster, options }) => {
+    const all = await cluster.inspect().queues(options);
+    const rows = all.map(({ name, waiting, delayed, active, dead, oldestWaitingMs: waitedMs }) => {
+      return [name, waiting, delayed, active, dead, waitedMs === undefined ? "-" : showDuration(waitedMs)];
+    });
+    const headings = ["queue", "waiting", "delayed", "active", "dead", "oldest wait"];
+    return { lines: table(headings, rows, "no queue has jobs"), data: all };
+  }),
+).pipe(described("lists the queues that have jobs, with their counts"));
+
+const list = Command.make(
+  "list",
+  {
+    queue: queueWord,
+    state: Flag.Literals("state", states).pipe(Flag.withDescription("Only the jobs in this state"), Flag.optional),
+    limit: limitFlag("jobs"),
+    ...commonFlags,
+  },
+  answering(async (asking, { queue, state, limit }) => {
+    const wanted = Option.isSome(state) ? [state.value] : states;
+    const { items: jobs, hasMore } = await firstOf(jobsOf(asking, queue, wanted), limit);
+    if (jobs.length === 0) await requireQueue(asking, queue);
+    const rows = jobs.map((job) => [job.id, job.state, job.attempts, job.error ?? shortData(job.data)]);
+    const lines = table(["job", "state", "attempts", "error or data"], rows, "no such jobs");
+    return { lines: [...lines, ...moreLines(hasMore)], data: { jobs, hasMore } };
+  }),
+).pipe(described("lists the jobs of a queue, beginning with its dead letters"));
+
+const show = Command.make(
+  "show",
+  jobWords,
+  answering(async (asking, name) => {
+    const job = await jobOf(asking, name);
+    return { lines: fields(job.state === "completed" ? { ...job } : { ...job, data: showData(job.data) }), data: job };
+  }),
+).pipe(described("prints a job with its data and error"));
+
+const retry = Command.make(
+  "retry",
+  jobWords,
+  answering(async (asking, name) => {
+    const isDone = await asking.cluster.queue(name.queue).retry(name.id, asking.options);
+    return isDone ? { lines: ["OK"], data: true } : refuse(asking, name, "only a dead letter can be retried");
+  }),
+).pipe(described("gives a dead letter all its attempts again"));
+
+const remove = Command.make(
+  "remove",
+  jobWords,
+  answering(async (asking, name) => {
+    // The job of a run is in a queue that is not listed. Without it, the run would never go on.
+    await requireQueue(asking, name.queue);
+    const isDone = await asking.cluster.queue(name.queue).remove(name.id, asking.options);
+    return isDone
+      ? { lines: ["OK"], data: true }
+      : refuse(asking, name, "only a waiting, delayed or dead one can be removed");
+  }),
+).pipe(described("removes a job that is waiting, delayed or dead"));
+
+async function* jobsOf(
+  { cluster, options }: Asking,
+  queue: string,
+  wanted: readonly JobState[],
+): AsyncGenerator<JobInfo<unknown>, void> {
+  for (const state of wanted) yield* cluster.queue(queue).list({ state, ...options });
+}
+
+async function requireQueue({ cluster, options }: Asking, queue: string): Promise<void> {
+  requireName(`there is no queue ${queue} with jobs`, queue, await cluster.inspect().queues(options));
+}
+
+async function jobOf(asking: Asking, { queue, id }: JobName): Promise<JobInfo<unknown> | CompletedJob> {
+  const job = await asking.cluster.queue(queue).job(id, asking.options);
+  if (job !== undefined) return job;
+  await requireQueue(asking, queue);
+  const { items } = await firstOf(jobsOf(asking, queue, states), maxCompared);
+  throw new NameNotFound(
+    `the queue ${queue} has no job ${id}`,
+    id,
+    items.map((each) => each.id),
+  );
+}
+
+async function refuse(asking: Asking, name: JobName, rule: string): Promise<never> {
+  throw new Error(`the job ${name.id} is ${(await jobOf(asking, name)).state}; ${rule}`);
+}
+
+export const jobsCommand = Command.make("jobs").pipe(
+  described("lists queues and jobs, and retries or removes a job"),
+  Command.withSubcommands([queues, list, show, retry, remove]),
+);

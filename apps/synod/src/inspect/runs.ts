@@ -1,0 +1,130 @@
+/** `synod runs`: lists workflows and their runs, and shows, signals, cancels or retries a run. */
+import { plainFlag } from "@synod/cli/command-line";
+import type { RunStatus } from "@synod/client";
+import { NameNotFound } from "@synod/client/internal";
+import * as Option from "effect/Option";
+import * as Command from "effect/cli/Command";
+import * as Flag from "effect/cli/Flag";
+import { showTime } from "../time-flag.ts";
+import { answering, commonFlags, dataWord, described, firstOf, limitFlag, maxCompared } from "./answering.ts";
+import { requireName, word, type Asking } from "./answering.ts";
+import { moreLines, table } from "./text.ts";
+import { awaitedSignals, showRun } from "./timeline.ts";
+
+const states = ["running", "waiting", "paused", "completed", "failed", "cancelled"] as const;
+const workflowWord = word("WORKFLOW", "The name of a workflow");
+const runWords = { workflow: workflowWord, id: word("ID", "The id of a run") };
+const done = { lines: ["OK"], data: true };
+
+interface RunName {
+  readonly workflow: string;
+  readonly id: string;
+}
+
+const workflows = Command.make(
+  "workflows",
+  commonFlags,
+  answering(async ({ cluster, options }) => {
+    const all = await cluster.inspect().workflows(options);
+    const rows = all.map(({ name, counts }) => [name, ...states.map((state) => counts[state])]);
+    return { lines: table(["workflow", ...states], rows, "no workflows"), data: all };
+  }),
+).pipe(described("lists the workflows, with the number of runs in each state"));
+
+const list = Command.make(
+  "list",
+  {
+    workflow: workflowWord,
+    state: Flag.Literals("state", states).pipe(Flag.withDescription("Only the runs in this state"), Flag.optional),
+    limit: limitFlag("runs"),
+    ...commonFlags,
+  },
+  answering(async (asking, { workflow, state, limit }) => {
+    const wanted = { state: Option.getOrUndefined(state), isNewestFirst: true, ...asking.options };
+    const { items: runs, hasMore } = await firstOf(asking.cluster.workflow(workflow).list(wanted), limit);
+    if (runs.length === 0) await requireWorkflow(asking, workflow);
+    const rows = runs.map((run) => [run.id, run.state, showTime(run.startedAt), run.error]);
+    const lines = table(["run", "state", "started", "error"], rows, "no such runs");
+    return { lines: [...lines, ...moreLines(hasMore)], data: { runs, hasMore } };
+  }),
+).pipe(described("lists the runs of a workflow, beginning with the newest"));
+
+const show = Command.make(
+  "show",
+  { ...runWords, ...commonFlags },
+  answering(async (asking, name) => {
+    const run = await runOf(asking, name);
+    return { lines: showRun(name.workflow, run), data: run };
+  }),
+).pipe(described("prints the steps of a run with attempts and errors, and what it waits for"));
+
+const signal = Command.make(
+  "signal",
+  {
+    ...runWords,
+    name: word("SIGNAL", "The name of the signal"),
+    value: dataWord("VALUE", "Its value, as JSON. Default: true"),
+    early: plainFlag("early").pipe(Flag.withDescription("Send it although the run does not wait for it yet")),
+    ...commonFlags,
+  },
+  answering(async (asking, { workflow, id, name, value, early }) => {
+    const run = await runOf(asking, { workflow, id });
+    const awaited = awaitedSignals(run);
+    // A misspelled signal would be stored, and never be taken.
+    if (!early && run.endedAt === undefined && !awaited.includes(name)) {
+      throw new NameNotFound(
+        `the run ${id} does not wait for the signal ${name} (--early sends it anyway)`,
+        name,
+        awaited,
+      );
+    }
+    const isDone = await asking.cluster
+      .workflow(workflow)
+      .signal(id, name, Option.getOrUndefined(value), asking.options);
+    return isDone ? done : refuse(asking, { workflow, id }, "it takes no more signals");
+  }),
+).pipe(described("sends a signal to a run"));
+
+const cancel = Command.make(
+  "cancel",
+  { ...runWords, ...commonFlags },
+  answering(async (asking, name) => {
+    const isDone = await asking.cluster.workflow(name.workflow).cancel(name.id, asking.options);
+    return isDone ? done : refuse(asking, name, "only a run under way can be cancelled");
+  }),
+).pipe(described("ends a run and its children at once", "No catch or finally of its function runs"));
+
+const retry = Command.make(
+  "retry",
+  { ...runWords, ...commonFlags },
+  answering(async (asking, name) => {
+    const isDone = await asking.cluster.workflow(name.workflow).retry(name.id, asking.options);
+    return isDone ? done : refuse(asking, name, "only a failed or paused run can be retried");
+  }),
+).pipe(described("continues a failed run at its failed step, or tries a paused one"));
+
+async function requireWorkflow({ cluster, options }: Asking, workflow: string): Promise<void> {
+  requireName(`there is no workflow ${workflow}`, workflow, await cluster.inspect().workflows(options));
+}
+
+async function runOf(asking: Asking, { workflow, id }: RunName): Promise<RunStatus> {
+  const runs = asking.cluster.workflow(workflow);
+  const run = await runs.get(id, asking.options);
+  if (run !== undefined) return run;
+  await requireWorkflow(asking, workflow);
+  const { items } = await firstOf(runs.list({ isNewestFirst: true, ...asking.options }), maxCompared);
+  throw new NameNotFound(
+    `the workflow ${workflow} has no run ${id}`,
+    id,
+    items.map((each) => each.id),
+  );
+}
+
+async function refuse(asking: Asking, name: RunName, rule: string): Promise<never> {
+  throw new Error(`the run ${name.id} is ${(await runOf(asking, name)).state}; ${rule}`);
+}
+
+export const runsCommand = Command.make("runs").pipe(
+  described("lists workflows and runs, and shows, signals, cancels or retries a run"),
+  Command.withSubcommands([workflows, list, show, signal, cancel, retry]),
+);

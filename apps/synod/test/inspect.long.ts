@@ -1,0 +1,163 @@
+/** The commands that look into a cluster, on the shop of examples/08-service. */
+import { connect } from "@synod/client";
+import { keysFromSecret } from "@synod/node";
+import { freePorts } from "@synod/transports/network";
+import { once } from "node:events";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { secret } from "./peers.ts";
+import { newFolder, Script, type Ended } from "./program.ts";
+import { runHere } from "./run-here.ts";
+
+const root = join(import.meta.dirname, "../../..");
+const shopCode = readFileSync(join(root, "examples/08-service/service.ts"), "utf8");
+const soon = { timeout: 90_000, interval: 50 };
+
+/** One instance of the shop, and its provider. */
+class Shop {
+  /** The provider refuses these calls for good, such as "ship/ada". */
+  readonly refused = new Set<string>();
+  readonly #folder = newFolder();
+  readonly #address: string;
+  readonly #providerPort: number;
+  #instance: Script | undefined;
+  #port: string | undefined;
+
+  constructor([port, providerPort = 0]: readonly number[]) {
+    [this.#address, this.#providerPort] = [`127.0.0.1:${port}`, providerPort];
+    mkdirSync(join(this.#folder, "node_modules"));
+    symlinkSync(root, join(this.#folder, "node_modules/synod"));
+    const settings = { PEERS: this.#address, LISTEN: this.#address, ENDPOINTS: this.#address, SECRET: secret };
+    for (const [name, value] of Object.entries({ ...settings, OBSERVE: "127.0.0.1:0", DATA: join(this.#folder, "data") }))
+      vi.stubEnv(`SYNOD_${name}`, value);
+    onTestFinished(() => void vi.unstubAllEnvs());
+  }
+
+  static async open(): Promise<Shop> {
+    const shop = new Shop(await freePorts(2));
+    const provider = createServer(({ url = "/" }, response) => {
+      response.writeHead(shop.refused.has(url.slice(1)) ? 402 : 200).end();
+    }).listen(shop.#providerPort, "127.0.0.1");
+    onTestFinished(() => provider.close().closeAllConnections());
+    await once(provider, "listening");
+    await shop.deploy(shopCode);
+    return shop;
+  }
+
+  async deploy(code: string): Promise<void> {
+    await this.#instance?.signal("SIGTERM");
+    const file = join(this.#folder, "service.mts");
+    writeFileSync(file, code);
+    this.#instance = new Script(file, "0", `http://127.0.0.1:${this.#providerPort}`);
+    this.#port = await this.#instance.printed(/^listening .* port: (\d+) /m);
+  }
+
+  async post(path: string): Promise<void> {
+    const request = { method: "POST", headers: { connection: "close" } };
+    await vi.waitFor(async () => expect((await fetch(`http://127.0.0.1:${this.#port}/${path}`, request)).status).toBe(200), soon);
+  }
+
+  connect(): ReturnType<typeof connect> {
+    return connect({ endpoints: [this.#address], tls: keysFromSecret(secret) });
+  }
+}
+
+const synod = (line: string, ...more: readonly string[]): Promise<Ended> => runHere([...line.split(" "), ...more]);
+const ok = { code: 0, stdout: "OK\n", stderr: "" };
+
+/** Repeats a command until it prints this. */
+function printing(line: string, pattern: RegExp): Promise<string> {
+  return vi.waitFor(async () => {
+    const { stdout, stderr } = await synod(line);
+    expect(stdout + stderr).toMatch(pattern);
+    return stdout;
+  }, soon);
+}
+
+async function valueOf(line: string, ...more: readonly string[]): Promise<unknown> {
+  return JSON.parse((await synod(`${line} --json`, ...more)).stdout).value;
+}
+
+/** Runs the command that the output ends with. */
+const follow = (output: string): Promise<Ended> => synod(/: synod (.*?)\)?\n$/.exec(output)?.[1] ?? "");
+
+test("with only the commands, one can find why an order of the shop is stuck, and get it going", async () => {
+  const shop = await Shop.open();
+  shop.refused.add("ship/ada");
+  for (const path of ["order/ada/1", "order/bob/2", "order/cy/3", "confirm/ada"]) await shop.post(path);
+  await printing("runs workflows", /^checkout +0 +2 +0 +0 +1 +0$/m);
+
+  expect((await synod("runs list checkout --state failed")).stdout).toMatch(/^ada +failed .* the card was declined$/m);
+  const failed = await printing("runs show checkout ada", /step ship +1 .* failed: FinalError: the card was declined$/m);
+  expect(failed).toMatch(/call seats.hold .*\n.* step charge .* completed\n.* signal confirmed .*\n.* sleep /);
+  shop.refused.clear();
+  expect(await follow(failed)).toEqual(ok);
+
+  expect(await follow(await printing("runs show checkout bob", /signal confirmed +waits until /))).toEqual(ok);
+  await printing("runs workflows", /^checkout +0 +1 +0 +2 +0 +0$/m);
+
+  await shop.deploy(shopCode.replace('run.step("charge"', 'run.step("pay"'));
+  await shop.post("confirm/cy");
+  await printing("runs list checkout --state paused", /^cy +paused /m);
+  const paused = await printing("runs show checkout cy", /^error .*charge[^]*Deploy code that matches/m);
+  expect(await follow(paused)).toEqual(ok);
+  await shop.deploy(shopCode);
+  await printing("runs workflows", /^checkout +0 +0 +0 +3 +0 +0$/m);
+  expect(await valueOf("runs list checkout --limit 2")).toMatchObject({ runs: [{ id: "cy" }, { id: "bob" }], hasMore: true });
+  expect(await valueOf("runs show checkout cy")).toMatchObject({ result: "shipped" });
+});
+
+test("the commands show machines, jobs, schedules and locks, keep text harmless, and explain a wrong word", async () => {
+  const shop = await Shop.open();
+  const evil = "\x1b[2J\x9b\n";
+  await shop.post("order/ada/1");
+  await using cluster = await shop.connect();
+  const [mails, store] = [cluster.queue("mails"), cluster.client()];
+  await mails.add(new Map([[evil, 1n]]), { id: "first", attempts: 1 });
+  const worker = mails.work(() => Promise.reject(new Error(evil)), { onError: () => undefined });
+  await printing("jobs queues", /^mails +0 +0 +0 +1 +-$/m);
+  await worker.close();
+  await cluster.schedule(`nightly${evil}`, { cron: "0 3 * * *" }, () => undefined);
+  await store.lock("cleaner", { holder: evil });
+  await store.semaphore("uploads", { size: 3, holder: "ada" });
+  store.lock("cleaner", { holder: "bob" }).catch(() => undefined);
+  await printing("locks", /^cleaner +lock .* bob\nuploads +semaphore of 3 +ada +-$/m);
+  await printing("schedules", /^nightly.*0 3 \* \* \*.* at \d/m);
+  await printing("runs show checkout ada", /It waits for a signal/);
+
+  expect((await synod("machines list")).stdout).toMatch(/^seats +1 .* hold, release, taken\n[^]*^executor: node 1\n$/m);
+  expect(await valueOf("machines call seats hold", JSON.stringify(evil))).toBe(true);
+  const firstPage = await printing("machines state seats --limit 1", /^\(set of size 2\)\n {2}0 +"1"\n\(more/);
+  expect((await follow(firstPage)).stdout).toBe('(set of size 2)\n  1  "\\u001b[2J\\u009b\\n"\n');
+  expect(await valueOf("jobs show mails first")).toMatchObject({ state: "dead", data: { $map: [[evil, { $bigint: "1" }]] } });
+  const reads = ["locks", "schedules", "jobs list mails", "jobs show mails first", "machines call seats taken"];
+  for (const line of [...reads, "machines state seats 1"].flatMap((each) => [each, `${each} --json`])) {
+    const { stdout } = await synod(line);
+    expect(stdout, line).toMatch(/\\(x|u00)1b/);
+    expect(stdout.replaceAll("\n", ""), line).not.toMatch(/\p{Cc}/u);
+  }
+
+  const refusals: readonly (readonly [line: string, code: number, message: string])[] = [
+    ["machines state seat 0", 2, "there is no machine seat; did you mean seats?"],
+    ["machines state synod/queues byName mail jobs", 2, "has no key mail; did you mean mails?"],
+    ["machines call seats hodl", 2, "has no command or query hodl; did you mean hold?"],
+    ["machines call seats hold A1", 1, "INPUT: expected JSON"],
+    ["machines call synod/queues expire {}", 1, "synod/queues is built in"],
+    ["jobs list mail", 2, "did you mean mails?"],
+    ["jobs retry mails frist", 2, "has no job frist; did you mean first?"],
+    ["jobs remove synod/workflows/checkout x", 2, "there is no queue"],
+    ["runs list chekout", 2, "did you mean checkout?"],
+    ["runs cancel checkout adaa", 2, "has no run adaa; did you mean ada?"],
+    ["runs signal checkout ada confirmd", 2, "did you mean confirmed?"],
+    ["runs retry checkout ada", 1, "the run ada is waiting; only a failed or paused run"],
+  ];
+  for (const [line, code, message] of refusals)
+    expect(await synod(line), line).toEqual({ code, stdout: "", stderr: expect.stringContaining(message) });
+  expect(await synod("runs show checkout nobody --json")).toMatchObject({ code: 2, stdout: expect.stringMatching(/^{"ok":false/) });
+
+  for (const line of ["jobs retry mails first", "jobs remove mails first", "runs signal checkout ada later 1 --early", "runs cancel checkout ada"])
+    expect(await synod(line), line).toEqual(ok);
+  expect([await valueOf("jobs queues"), await valueOf("runs show checkout ada")]).toMatchObject([[], { state: "cancelled" }]);
+});

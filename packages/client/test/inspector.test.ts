@@ -1,0 +1,144 @@
+import { defineMachine } from "@synod/machines";
+import { describe, expect, test } from "vitest";
+import type { StateKey } from "../src/index.ts";
+import { fromReadableJson, toReadableJson } from "../src/inspection/readable-json.ts";
+import { testCluster } from "../src/testing/index.ts";
+
+const box = defineMachine(import.meta, {
+  name: "box",
+  version: 3,
+  initial: (): { value: unknown } => ({ value: undefined }),
+  commands: {
+    set: (state, value: unknown) => void (state.value = value),
+    drop: (state, key: number) => state.value instanceof Map && state.value.delete(key),
+    later: (_, _input: undefined, { after }): void => void after(1000).set(0),
+  },
+  queries: { get: (state) => state.value },
+});
+
+async function holding(value: unknown) {
+  const cluster = testCluster({ machines: [box] });
+  await cluster.inspect().call("box", "set", value);
+  const read = (path: readonly StateKey[], from = 0, limit = 100) =>
+    cluster.inspect().state("box", { path: ["value", ...path], from, limit });
+  return { cluster, read, [Symbol.asyncDispose]: () => cluster.close() };
+}
+
+const numbers = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
+
+describe("machines", () => {
+  test("are listed and called by name, but built-in ones are only read", async () => {
+    await using cluster = testCluster({ machines: [box] });
+    const inspector = cluster.inspect();
+    expect(await inspector.state("box")).toMatchObject({ kind: "object", size: 1 });
+    await inspector.call("box", "set", 7n);
+    await inspector.call("box", "later");
+    expect(await inspector.call("box", "get")).toBe(7n);
+    const [first, ...others] = await inspector.machines();
+    expect(first).toMatchObject({ name: "box", version: 3, timers: 1, queries: ["get"], isBuiltIn: false });
+    expect(others.map(({ isBuiltIn }) => isBuiltIn)).toEqual([true, true, true]);
+    await expect(inspector.call("box", "sett")).rejects.toThrow("did you mean set?");
+    await expect(inspector.call("synod/queues", "work", {})).rejects.toThrow("built in");
+  });
+
+  test("without code can be read, and run again when it is back", async () => {
+    await using held = await holding(new Map([[1, "one"], [2, "two"]]));
+    const { cluster, read } = held;
+    await cluster.clientOf(box).drop(1);
+    await cluster.restart({ machines: [] });
+    expect((await cluster.inspect().machines())[0]).toMatchObject({ name: "box", version: 3, commands: [] });
+    expect((await read([]))?.entries).toEqual([{ key: 2, kind: "string", size: 3, value: "two" }]);
+    await expect(cluster.inspect().call("box", "get")).rejects.toThrow("no running node has its code");
+    await cluster.restart({ machines: [box] });
+    expect(await cluster.inspect().call("box", "drop", 2)).toBe(true);
+  });
+});
+
+describe("a state", () => {
+  test.each([
+    ["array", numbers(25)],
+    ["set", new Set(numbers(25))],
+    ["map", new Map(numbers(25).map((each) => [`key${each}`, each]))],
+    ["object", Object.fromEntries(numbers(25).map((each) => [`key${each}`, each]))],
+  ])("has pages of an %s, in any order", async (kind, value) => {
+    await using held = await holding(value);
+    for (const from of [0, 10, 10, 20, 5, 30]) {
+      const page = await held.read([], from, 10);
+      expect(page).toMatchObject({ kind, size: 25, next: from < 15 ? from + 10 : undefined });
+      expect(page?.entries.map((entry) => entry.value)).toEqual(numbers(25).slice(from, from + 10));
+    }
+  });
+
+  test("continues a map at its next key, whatever was deleted meanwhile", async () => {
+    await using held = await holding(new Map(numbers(6).map((each) => [each, each])));
+    const first = await held.read([], 0, 2);
+    for (const key of [0, 2]) await held.cluster.clientOf(box).drop(key);
+    expect((await held.read([], first?.next, 2))?.entries.map(({ key }) => key)).toEqual([3, 4]);
+  });
+
+  test("has a key for each entry that leads to it", async () => {
+    const keys = ["1", 1, -2.5, "#0", "", "x".repeat(1000), { a: 1 }, 5n, null, NaN];
+    await using held = await holding(new Map(keys.map((key, index) => [key, index])));
+    const { entries = [] } = (await held.read([])) ?? {};
+    const pages = await Promise.all(entries.map(({ key }) => held.read([key])));
+    expect(pages.map((page) => page?.value)).toEqual(numbers(keys.length));
+    expect(entries[6]?.mapKey?.value).toEqual({ a: 1 });
+    expect((await held.read(["-2.5"]))?.value).toBe(2);
+    for (const path of [["missing"], ["#99"], [1, "length"], ["__proto__"]]) expect(await held.read(path)).toBeUndefined();
+  });
+
+  test("has only a summary of what is large or contains itself, and long strings in parts", async () => {
+    const ring: unknown[] = [];
+    ring.push(ring);
+    const text = "ab".repeat(50_000);
+    await using held = await holding({ ring, text, small: { at: new Date(0) } });
+    expect((await held.read([]))?.entries).toStrictEqual([
+      { key: "ring", kind: "array", size: 1 },
+      { key: "text", kind: "string", size: 100_000 },
+      { key: "small", kind: "object", size: 1, value: { at: new Date(0) } },
+    ]);
+    const first = await held.read(["text"]);
+    expect([first?.value, (await held.read(["text"], first?.next))?.value].join("")).toBe(text);
+    await expect(held.read([], 0, 1001)).rejects.toThrow("limit: expected a whole number from 1 to 1000");
+  });
+});
+
+test("queues are listed in pages, with the time that their next job has waited for a worker", async () => {
+  await using cluster = testCluster();
+  await Promise.all(numbers(300).map((each) => cluster.queue(`queue${each}`).add(0)));
+  await cluster.queue("mails").add(0, { delayMs: 1000 });
+  await cluster.workflow("flow").start(0);
+  expect((await cluster.inspect().queues())[0]).toMatchObject({ name: "mails", delayed: 1, oldestWaitingMs: undefined });
+  await cluster.advance(5000);
+  const queues = await cluster.inspect().queues();
+  expect(queues).toHaveLength(301);
+  expect(queues.slice(0, 2)).toMatchObject([{ waiting: 1, oldestWaitingMs: 4000 }, { oldestWaitingMs: 5000 }]);
+  expect(await cluster.inspect().workflows()).toMatchObject([{ name: "flow", counts: { running: 1 } }]);
+});
+
+test("runs are listed from the newest", async () => {
+  await using cluster = testCluster();
+  const flow = cluster.workflow("flow");
+  await Promise.all(numbers(600).map((each) => flow.start(0, { id: String(each) })));
+  const runs = await Array.fromAsync(flow.list({ isNewestFirst: true }));
+  expect(runs.map(({ id }) => Number(id))).toEqual(numbers(600).toReversed());
+});
+
+describe("the JSON form", () => {
+  test("gives plain data back", () => {
+    const shared = { $set: 1 };
+    const data = [new Map([[shared, new Set([1n])]]), shared, new Date(5), new Uint8Array([0, 255]), NaN, undefined];
+    expect(fromReadableJson(JSON.parse(JSON.stringify(toReadableJson(data))))).toStrictEqual(data);
+    expect(() => fromReadableJson({ $date: "soon" })).toThrow("$date: expected a time");
+  });
+
+  test("stays small for data that refer to themselves, repeat themselves, or are very deep", () => {
+    const ring: { next?: unknown } = {};
+    ring.next = ring;
+    expect(toReadableJson({ ring })).toEqual({ ring: { next: { $ref: ["ring"] } } });
+    const doubled = numbers(60).reduce<unknown>((inner) => [inner, inner], 0);
+    expect(JSON.stringify(toReadableJson(doubled))).toContain("$ref");
+    const deep = numbers(50_000).reduce<unknown>((inner) => [inner], 0);
+    expect(JSON.stringify(toReadableJson(deep))).toContain("$tooDeep");
+  });
+});
