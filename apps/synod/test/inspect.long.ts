@@ -22,7 +22,6 @@ class Shop {
   readonly #folder = newFolder();
   readonly #address: string;
   readonly #providerPort: number;
-  #instance: Script | undefined;
   #port: string | undefined;
 
   constructor([port, providerPort = 0]: readonly number[]) {
@@ -30,7 +29,11 @@ class Shop {
     mkdirSync(join(this.#folder, "node_modules"));
     symlinkSync(root, join(this.#folder, "node_modules/synod"));
     const settings = { PEERS: this.#address, LISTEN: this.#address, ENDPOINTS: this.#address, SECRET: secret };
-    for (const [name, value] of Object.entries({ ...settings, OBSERVE: "127.0.0.1:0", DATA: join(this.#folder, "data") }))
+    for (const [name, value] of Object.entries({
+      ...settings,
+      OBSERVE: "127.0.0.1:0",
+      DATA: join(this.#folder, "data"),
+    }))
       vi.stubEnv(`SYNOD_${name}`, value);
     onTestFinished(() => void vi.unstubAllEnvs());
   }
@@ -42,21 +45,30 @@ class Shop {
     }).listen(shop.#providerPort, "127.0.0.1");
     onTestFinished(() => provider.close().closeAllConnections());
     await once(provider, "listening");
-    await shop.deploy(shopCode);
+    await shop.#start();
     return shop;
   }
 
-  async deploy(code: string): Promise<void> {
-    await this.#instance?.signal("SIGTERM");
+  /** Stands for a deploy that renames the step `charge`, or takes that back, without the seconds of a restart. */
+  nameCharge(name: string): void {
+    writeFileSync(join(this.#folder, "charge"), name);
+  }
+
+  async #start(): Promise<void> {
     const file = join(this.#folder, "service.mts");
-    writeFileSync(file, code);
-    this.#instance = new Script(file, "0", `http://127.0.0.1:${this.#providerPort}`);
-    this.#port = await this.#instance.printed(/^listening .* port: (\d+) /m);
+    const code = shopCode.replace('run.step("charge"', 'run.step(readFileSync(`${import.meta.dirname}/charge`, "utf8")');
+    writeFileSync(file, `import { readFileSync } from "node:fs";\n${code}`);
+    this.nameCharge("charge");
+    const instance = new Script(file, "0", `http://127.0.0.1:${this.#providerPort}`);
+    this.#port = await instance.printed(/^listening .* port: (\d+) /m);
   }
 
   async post(path: string): Promise<void> {
     const request = { method: "POST", headers: { connection: "close" } };
-    await vi.waitFor(async () => expect((await fetch(`http://127.0.0.1:${this.#port}/${path}`, request)).status).toBe(200), soon);
+    await vi.waitFor(
+      async () => expect((await fetch(`http://127.0.0.1:${this.#port}/${path}`, request)).status).toBe(200),
+      soon,
+    );
   }
 
   connect(): ReturnType<typeof connect> {
@@ -90,7 +102,10 @@ test("with only the commands, one can find why an order of the shop is stuck, an
   await printing("runs workflows", /^checkout +0 +2 +0 +0 +1 +0$/m);
 
   expect((await synod("runs list checkout --state failed")).stdout).toMatch(/^ada +failed .* the card was declined$/m);
-  const failed = await printing("runs show checkout ada", /step ship +1 .* failed: FinalError: the card was declined$/m);
+  const failed = await printing(
+    "runs show checkout ada",
+    /step ship +1 .* failed: FinalError: the card was declined$/m,
+  );
   expect(failed).toMatch(/call seats.hold .*\n.* step charge .* completed\n.* signal confirmed .*\n.* sleep /);
   shop.refused.clear();
   expect(await follow(failed)).toEqual(ok);
@@ -98,14 +113,18 @@ test("with only the commands, one can find why an order of the shop is stuck, an
   expect(await follow(await printing("runs show checkout bob", /signal confirmed +waits until /))).toEqual(ok);
   await printing("runs workflows", /^checkout +0 +1 +0 +2 +0 +0$/m);
 
-  await shop.deploy(shopCode.replace('run.step("charge"', 'run.step("pay"'));
+  shop.nameCharge("pay");
   await shop.post("confirm/cy");
   await printing("runs list checkout --state paused", /^cy +paused /m);
   const paused = await printing("runs show checkout cy", /^error .*charge[^]*Deploy code that matches/m);
-  expect(await follow(paused)).toEqual(ok);
-  await shop.deploy(shopCode);
+  shop.nameCharge("charge");
+  // Its timer may have tried it already.
+  await follow(paused);
   await printing("runs workflows", /^checkout +0 +0 +0 +3 +0 +0$/m);
-  expect(await valueOf("runs list checkout --limit 2")).toMatchObject({ runs: [{ id: "cy" }, { id: "bob" }], hasMore: true });
+  expect(await valueOf("runs list checkout --limit 2")).toMatchObject({
+    runs: [{ id: "cy" }, { id: "bob" }],
+    hasMore: true,
+  });
   expect(await valueOf("runs show checkout cy")).toMatchObject({ result: "shipped" });
 });
 
@@ -131,7 +150,10 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
   expect(await valueOf("machines call seats hold", JSON.stringify(evil))).toBe(true);
   const firstPage = await printing("machines state seats --limit 1", /^\(set of size 2\)\n {2}0 +"1"\n\(more/);
   expect((await follow(firstPage)).stdout).toBe('(set of size 2)\n  1  "\\u001b[2J\\u009b\\n"\n');
-  expect(await valueOf("jobs show mails first")).toMatchObject({ state: "dead", data: { $map: [[evil, { $bigint: "1" }]] } });
+  expect(await valueOf("jobs show mails first")).toMatchObject({
+    state: "dead",
+    data: { $map: [[evil, { $bigint: "1" }]] },
+  });
   const reads = ["locks", "schedules", "jobs list mails", "jobs show mails first", "machines call seats taken"];
   for (const line of [...reads, "machines state seats 1"].flatMap((each) => [each, `${each} --json`])) {
     const { stdout } = await synod(line);
@@ -155,9 +177,20 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
   ];
   for (const [line, code, message] of refusals)
     expect(await synod(line), line).toEqual({ code, stdout: "", stderr: expect.stringContaining(message) });
-  expect(await synod("runs show checkout nobody --json")).toMatchObject({ code: 2, stdout: expect.stringMatching(/^{"ok":false/) });
+  expect(await synod("runs show checkout nobody --json")).toMatchObject({
+    code: 2,
+    stdout: expect.stringMatching(/^{"ok":false/),
+  });
 
-  for (const line of ["jobs retry mails first", "jobs remove mails first", "runs signal checkout ada later 1 --early", "runs cancel checkout ada"])
+  for (const line of [
+    "jobs retry mails first",
+    "jobs remove mails first",
+    "runs signal checkout ada later 1 --early",
+    "runs cancel checkout ada",
+  ])
     expect(await synod(line), line).toEqual(ok);
-  expect([await valueOf("jobs queues"), await valueOf("runs show checkout ada")]).toMatchObject([[], { state: "cancelled" }]);
+  expect([await valueOf("jobs queues"), await valueOf("runs show checkout ada")]).toMatchObject([
+    [],
+    { state: "cancelled" },
+  ]);
 });

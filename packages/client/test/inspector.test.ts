@@ -42,7 +42,12 @@ describe("machines", () => {
   });
 
   test("without code can be read, and run again when it is back", async () => {
-    await using held = await holding(new Map([[1, "one"], [2, "two"]]));
+    await using held = await holding(
+      new Map([
+        [1, "one"],
+        [2, "two"],
+      ]),
+    );
     const { cluster, read } = held;
     await cluster.clientOf(box).drop(1);
     await cluster.restart({ machines: [] });
@@ -84,7 +89,8 @@ describe("a state", () => {
     expect(pages.map((page) => page?.value)).toEqual(numbers(keys.length));
     expect(entries[6]?.mapKey?.value).toEqual({ a: 1 });
     expect((await held.read(["-2.5"]))?.value).toBe(2);
-    for (const path of [["missing"], ["#99"], [1, "length"], ["__proto__"]]) expect(await held.read(path)).toBeUndefined();
+    for (const path of [["missing"], ["#99"], [1, "length"], ["__proto__"]])
+      expect(await held.read(path)).toBeUndefined();
   });
 
   test("has only a summary of what is large or contains itself, and long strings in parts", async () => {
@@ -108,7 +114,11 @@ test("queues are listed in pages, with the time that their next job has waited f
   await Promise.all(numbers(300).map((each) => cluster.queue(`queue${each}`).add(0)));
   await cluster.queue("mails").add(0, { delayMs: 1000 });
   await cluster.workflow("flow").start(0);
-  expect((await cluster.inspect().queues())[0]).toMatchObject({ name: "mails", delayed: 1, oldestWaitingMs: undefined });
+  expect((await cluster.inspect().queues())[0]).toMatchObject({
+    name: "mails",
+    delayed: 1,
+    oldestWaitingMs: undefined,
+  });
   await cluster.advance(5000);
   const queues = await cluster.inspect().queues();
   expect(queues).toHaveLength(301);
@@ -122,6 +132,16 @@ test("runs are listed from the newest", async () => {
   await Promise.all(numbers(600).map((each) => flow.start(0, { id: String(each) })));
   const runs = await Array.fromAsync(flow.list({ isNewestFirst: true }));
   expect(runs.map(({ id }) => Number(id))).toEqual(numbers(600).toReversed());
+});
+
+test("a wait that has timed out differs from one that got its signal", async () => {
+  await using cluster = testCluster();
+  const flow = cluster.workflow("flow", (run) => run.waitFor("go", { timeoutMs: 1000 }));
+  for (const id of ["early", "late"]) await flow.start(undefined, { id });
+  await flow.signal("early", "go", false);
+  await cluster.advance(2000);
+  expect((await flow.get("early"))?.steps).toMatchObject([{ isTimedOut: false }]);
+  expect((await flow.get("late"))?.steps).toMatchObject([{ isTimedOut: true }]);
 });
 
 describe("the JSON form", () => {

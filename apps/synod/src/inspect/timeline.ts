@@ -35,9 +35,9 @@ export function awaitedSignals({ waitsFor }: RunStatus): readonly string[] {
 }
 
 function outcomeOf(step: StepStatus, run: RunStatus): string {
-  const { outcome, error } = step;
-  if (outcome === "failed") return `failed: ${error}`;
-  const now = outcome === "timeout" ? "timed out" : (outcome ?? progressOf(step, run));
+  const { endedAt, isFailed, isTimedOut, error } = step;
+  if (isFailed) return `failed: ${error}`;
+  const now = endedAt === undefined ? progressOf(step, run) : isTimedOut ? "timed out" : "completed";
   return error === undefined ? now : `${now}; the last failure was ${error}`;
 }
 

@@ -39,6 +39,8 @@ export interface StepStatus {
   readonly error: string | undefined;
   /** Whether it has ended with that error. */
   readonly isFailed: boolean;
+  /** Whether it is a wait that has ended without its signal. */
+  readonly isTimedOut: boolean;
   readonly startedAt: number;
   readonly endedAt: number | undefined;
   /** When its sleep, timeout or backoff ends. */
@@ -237,6 +239,6 @@ function statusOf(step: Partial<JournalEntry & OpenStep> & Omit<OpenStep, "until
   const { key, failures = 0, lastError, error = lastError, startedAt, endedAt, until } = step;
   const { kind, name } = partsOfKey(key);
   const isInBackoff = kind === "step" && until !== undefined;
-  const isFailed = step.error !== undefined;
-  return { kind, name, attempts: failures + (isInBackoff ? 0 : 1), error, isFailed, startedAt, endedAt, until };
+  const ending = { isFailed: step.error !== undefined, isTimedOut: kind === "signal" && step.value === "" };
+  return { kind, name, attempts: failures + (isInBackoff ? 0 : 1), error, ...ending, startedAt, endedAt, until };
 }
