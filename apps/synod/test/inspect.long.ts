@@ -56,7 +56,10 @@ class Shop {
 
   async #start(): Promise<void> {
     const file = join(this.#folder, "service.mts");
-    const code = shopCode.replace('run.step("charge"', 'run.step(readFileSync(`${import.meta.dirname}/charge`, "utf8")');
+    const code = shopCode.replace(
+      'run.step("charge"',
+      'run.step(readFileSync(`${import.meta.dirname}/charge`, "utf8")',
+    );
     writeFileSync(file, `import { readFileSync } from "node:fs";\n${code}`);
     this.nameCharge("charge");
     const instance = new Script(file, "0", `http://127.0.0.1:${this.#providerPort}`);
