@@ -1,5 +1,6 @@
 /** `synod machines`: lists machines, reads their states, and calls them. */
 import { wholeNumber } from "@synod/cli/command-line";
+import { shellWord } from "@synod/cli/output";
 import type { StateEntry, StatePage, ValueSummary } from "@synod/client";
 import { NameNotFound } from "@synod/client/internal";
 import { showBytes } from "@synod/client/internal/prompt";
@@ -55,7 +56,7 @@ function showPage(page: StatePage): readonly string[] {
 }
 
 function rowOf({ key, mapKey, ...value }: StateEntry): readonly string[] {
-  return [`  ${key === "" ? '""' : key}${mapKey === undefined ? "" : ` ${showValue(mapKey)}`}`, showValue(value)];
+  return [`  ${shellWord(String(key))}${mapKey === undefined ? "" : ` ${showValue(mapKey)}`}`, showValue(value)];
 }
 
 function showValue(summary: ValueSummary): string {
