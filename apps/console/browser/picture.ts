@@ -5,14 +5,14 @@ import { openShop, root } from "./shop.ts";
 let charges = 0;
 const shop = await openShop((path) => (path.startsWith("/charge") && ++charges > 2 ? 200 : 503));
 try {
-  const page = await shop.browser.newPage({ viewport: { width: 1000, height: 640 } });
+  const page = await shop.browser.newPage({ viewport: { width: 1000, height: 620 } });
   await page.goto(shop.link);
   await shop.post("/order/order-1042/12");
   await page.goto(shop.link.replace(/#.*/, "#run?workflow=checkout&id=order-1042"));
   await page.getByText(/Waits for this signal/).waitFor();
   await page.waitForTimeout(2000);
   await shop.post("/confirm/order-1042");
-  await page.getByText("Attempt 3 has failed").waitFor();
+  await page.getByText("Attempt 4 is due").waitFor();
   await page.screenshot({ path: join(root, "docs/console.png") });
 } finally {
   await shop.close();

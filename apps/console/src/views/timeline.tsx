@@ -51,7 +51,7 @@ function standingOf(step: StepStatus, run: RunDetails): { readonly tone: string;
   if (endedAt !== undefined) return { tone: "good", text: kind === "signal" ? "The wait has ended" : `Done${after}` };
   if (run.endedAt !== undefined) return { tone: "", text: "Unfinished when the run ended" };
   if (kind === "step" && until !== undefined) {
-    return { tone: "warn", text: `Attempt ${attempts} has failed; the next is due ${showDue(until)}` };
+    return { tone: "warn", text: `Attempt ${attempts + 1} is due ${showDue(until)}` };
   }
   return { tone: "busy", text: waitOf(step) };
 }

@@ -94,7 +94,8 @@ export function runsFrom(
 ): { readonly runs: readonly StoredRun[]; readonly next: number | undefined } {
   const lists = [...new Set(states)].map((state) => workflow.groups[state]);
   const inOrder = (one: number, other: number): number => (isNewestFirst === true ? other - one : one - other);
-  const isLeft = (group: number): boolean => from === undefined || inOrder(from, group) <= 0;
+  const last = lastGroupUntil(workflow, lists, startedUntil);
+  const isLeft = (group: number): boolean => group <= last && (from === undefined || inOrder(from, group) <= 0);
   const groups = new Set(lists.flatMap((each) => [...each.keys()]).filter(isLeft));
   const runs: StoredRun[] = [];
   for (const group of [...groups].toSorted(inOrder)) {
@@ -103,6 +104,13 @@ export function runsFrom(
     runs.push(...ids.flatMap((id) => workflow.runs.get(id) ?? []).filter(({ startedAt }) => startedAt <= startedUntil));
   }
   return { runs, next: undefined };
+}
+
+/** Groups are in the order of their starts, so one run that is too new rules out all later groups. */
+function lastGroupUntil({ runs }: StoredWorkflow, lists: readonly Map<number, Set<string>>[], time: number): number {
+  if (time === Infinity) return Infinity;
+  const tooNew = lists.flatMap((each) => [...each]).filter(([, [id = ""]]) => (runs.get(id)?.startedAt ?? 0) > time);
+  return tooNew.reduce((last, [group]) => Math.min(last, group), Infinity);
 }
 
 function summaryOf({ id, state, startedAt, endedAt, pause, outcome }: StoredRun): RunSummary {
