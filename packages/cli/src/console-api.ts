@@ -13,7 +13,7 @@ export type { JobState, QueueSummary, ScheduleSummary, WorkflowSummary, RunState
 
 export interface Views {
   readonly session: { readonly cluster: string; readonly mayWrite: boolean };
-  readonly nodes: { readonly nodes: readonly NodeRow[] };
+  readonly nodes: { readonly nodes: readonly NodeRow[]; readonly lacksLeader: boolean };
   /** There are no problems to list if the cluster runs in the process of the server, which the doctor cannot examine. */
   readonly findings: { readonly problems?: readonly Finding[] | undefined };
   readonly keys: Page<KeyRow> & { readonly count: number };

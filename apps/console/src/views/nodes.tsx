@@ -2,6 +2,7 @@ import type { Views } from "@synod/cli/console-api";
 import type { JSX } from "preact";
 import { Live } from "../live.tsx";
 import { Badge, Facts, Heading } from "../parts.tsx";
+import { noAnswer } from "../server.ts";
 import { counted, showBytes, showCount } from "../words.ts";
 
 export function Nodes(): JSX.Element {
@@ -20,12 +21,13 @@ export function Nodes(): JSX.Element {
   );
 }
 
-function NodeCards({ nodes }: Views["nodes"]): JSX.Element {
+function NodeCards({ nodes, lacksLeader }: Views["nodes"]): JSX.Element {
+  const isSilent = nodes.every(({ state }) => state === "down");
   return (
     <>
-      {nodes.every(({ state }) => state === "down") && (
+      {(isSilent || lacksLeader) && (
         <p class="callout bad" role="alert">
-          <strong>The cluster does not answer</strong>
+          <strong>{isSilent ? noAnswer : "None of the nodes that answer is the leader"}</strong>
         </p>
       )}
       <ul class="nodes">

@@ -1,10 +1,17 @@
 /** The nodes of a cluster, from the reports of their roles. */
-import type { NodeRow } from "@synod/cli/console-api";
+import type { NodeRow, Views } from "@synod/cli/console-api";
 import type { ClusterStatus, RoleState } from "@synod/client";
 import { membersOf } from "@synod/client/internal/prompt";
 import type { Source } from "./source.ts";
 
-export function nodeRowsOf({ leader, roles }: ClusterStatus, { addressOf }: Source): readonly NodeRow[] {
+export async function nodesView(source: Source): Promise<Views["nodes"]> {
+  const status = await source.cluster.status();
+  // A protocol without proposers needs no leader.
+  const lacksLeader = status.leader === 0 && status.roles.some(({ role }) => role === "proposer");
+  return { nodes: nodeRowsOf(status, source), lacksLeader };
+}
+
+function nodeRowsOf({ leader, roles }: ClusterStatus, { addressOf }: Source): readonly NodeRow[] {
   const members = membersOf(roles);
   const chosenSlot = Math.max(0, ...numbersOf(roles, "commitPoint"), ...numbersOf(roles, "known"));
   return Array.from(

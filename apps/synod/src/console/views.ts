@@ -2,7 +2,7 @@
 import type { Views } from "@synod/cli/console-api";
 import { jobsView, jobView } from "./jobs.ts";
 import { keysView, keyView } from "./keys.ts";
-import { nodeRowsOf } from "./nodes.ts";
+import { nodesView } from "./nodes.ts";
 import type { Asked } from "./request.ts";
 import { runsView, runView } from "./runs.ts";
 import type { Source } from "./source.ts";
@@ -13,7 +13,7 @@ export function viewsOf(source: Source): { readonly [View in keyof Views]: (aske
   const [store, inspector] = [cluster.client(), cluster.inspect()];
   return {
     session: async () => ({ cluster: name, mayWrite }),
-    nodes: async () => ({ nodes: nodeRowsOf(await cluster.status(), source) }),
+    nodes: () => nodesView(source),
     findings: async () => ({ problems: await problems?.() }),
     keys: (asked) => keysView(store, asked),
     key: (asked) => keyView(source, store, asked),
