@@ -14,7 +14,7 @@ export function Locks(): JSX.Element {
             keyOf={({ name }) => name}
             columns={{
               Name: ({ name }) => name,
-              Places: ({ size }) => showCount(size),
+              Kind: ({ kind, size }) => (size === 1 ? kind : `${kind} of ${showCount(size)}`),
               "Held by": ({ holders }) =>
                 holders.map(({ holder, token }) => (
                   <p>

@@ -35,6 +35,7 @@ export function Run({ parameters }: { readonly parameters: Parameters }): JSX.El
 
 function Details({ name, run }: { readonly name: RunName; readonly run: RunDetails }): JSX.Element {
   const { state, startedAt, endedAt, error, earlier, later } = run;
+  const awaited = [...new Set(run.waitsFor.flatMap((step) => (step.kind === "signal" ? step.name : [])))];
   const duration = showDuration((endedAt ?? Date.now()) - startedAt);
   return (
     <>
@@ -42,7 +43,9 @@ function Details({ name, run }: { readonly name: RunName; readonly run: RunDetai
         <Facts facts={{ State: <Badge state={state} />, Started: showTime(startedAt), Duration: duration }} />
         <div class="buttons">
           {(state === "failed" || state === "paused") && <Offer label="Retry…" question={retrying(name, run)} />}
-          {endedAt === undefined && <Offer label="Send a signal…" question={signalling(name, run)} />}
+          {endedAt === undefined && awaited.length > 0 && (
+            <Offer label="Send a signal…" question={signalling(name, awaited)} />
+          )}
           {endedAt === undefined && <Offer label="Cancel…" question={cancelling(name)} />}
         </div>
       </div>
@@ -76,21 +79,21 @@ function retrying(name: RunName, { state }: RunDetails): Question {
   };
 }
 
-function signalling(name: RunName, { waitsFor }: RunDetails): Question {
+/** A signal with another name would be kept, and surprise a later wait. */
+function signalling(name: RunName, awaited: readonly string[]): Question {
   return {
     verb: "Send the signal",
     title: `Send a signal to the run ${name.id}?`,
-    consequence: "The run takes it when it waits for a signal with this name. It cannot be taken back.",
+    consequence: "The run continues with this value. That cannot be taken back.",
     fields: (
       <>
         <label>
           Name
-          <input
-            name="name"
-            required
-            defaultValue={waitsFor.findLast(({ kind }) => kind === "signal")?.name ?? ""}
-            autocomplete="off"
-          />
+          <select name="name">
+            {awaited.map((each) => (
+              <option value={each}>{each}</option>
+            ))}
+          </select>
         </label>
         <label>
           Value, as JSON
