@@ -13,7 +13,7 @@ const packages = workspacePackages();
 const entries = entriesOf(packages);
 rmSync(join(root, "dist"), { recursive: true, force: true });
 for (const one of packages) {
-  for (const file of filesIn(one.folder, "{bin,dist}/**/*.{js,d.ts,js.map}")) {
+  for (const file of filesIn(one.folder, "{bin,dist}/**/*.{js,json,d.ts,js.map}")) {
     const path = posix.join(folderOf(one), file);
     const text = readFileSync(join(root, one.folder, file), "utf8");
     mkdirSync(dirname(join(root, path)), { recursive: true });

@@ -1,6 +1,6 @@
 /**
  * Searches seeds 1, 2, 3 ... for each bug of the museum, and writes the seed and the checker that finds it to
- * `packages/museum/test/found.json`, which the tests compare. The correct code must pass the same seeds.
+ * `packages/museum/src/found.json`, for the tests and the playground. The correct code must pass the same seeds.
  *
  *     npm run museum-seeds [NAME...]     all exhibits, which takes some minutes, or only these
  */
@@ -27,7 +27,7 @@ function search(exhibit: Exhibit): Found {
   return { checker, seed: seeds };
 }
 
-const file = join(root, "packages", "museum", "test", "found.json");
+const file = join(root, "packages", "museum", "src", "found.json");
 const known: Readonly<Record<string, Found>> = JSON.parse(readFileSync(file, "utf8"));
 const asked = process.argv.slice(2);
 const unknown = asked.filter((name) => !exhibits.some((exhibit) => exhibit.name === name));

@@ -123,6 +123,37 @@ test("a known bug opens where it breaks its rule, by the same run as in Node", a
   expect(await page.getByRole("alert").count()).toBe(0);
 });
 
+test("the museum lists the exhibits, and each has its story and offers no moves", async () => {
+  const { page } = now;
+  await open("basic/no-failure");
+  await page.getByRole("link", { name: "Museum of bugs" }).click();
+  await page.getByRole("link", { name: "Half of the nodes counts as a majority" }).click();
+  await page.getByRole("heading", { name: "Half of the nodes counts as a majority" }).waitFor();
+  await page.getByText("Apache Geode").waitFor();
+  await now.press(/^acceptor 1/);
+  expect(await page.getByRole("dialog").getByRole("button").allInnerTexts()).toEqual(["Close"]);
+});
+
+test("the comparison of a chapter does not stay beside the next scenario", async () => {
+  await open("chapter/blocked");
+  await now.page.getByRole("combobox", { name: "Scenario" }).selectOption("basic/no-failure");
+  await now.isLinked(/^#basic\/no-failure/);
+  expect(now.page.url()).not.toContain("/and/");
+});
+
+test.each(["basic/no-failure/at-4", "byzantine/no-failure/at-2"])("each message of %s can be clicked", async (link) => {
+  await open(link);
+  const messages = now.page.getByRole("button", { name: / from .* to / });
+  await messages.first().waitFor();
+  const covered = await messages.evaluateAll((buttons) =>
+    buttons.filter((button) => {
+      const { x, y, width, height } = button.getBoundingClientRect();
+      return !button.contains(button.ownerDocument.elementFromPoint(x + width / 2, y + height / 2));
+    }),
+  );
+  expect(covered.length).toBe(0);
+});
+
 test("a cluster whose code cannot be loaded says so", async () => {
   await now.page.route("**/live-*.js", (route) => route.fulfill({ contentType: "text/javascript", body: "throw 1" }));
   await open("cluster");

@@ -7,7 +7,7 @@ import { readLink, writeChapterLink, writeLink } from "@synod/stage/internal";
 import { batch, effect, signal } from "@preact/signals";
 import { beginPage } from "./chapter.ts";
 import { open, takeTurn } from "./actions.ts";
-import { clusterLink, isClusterOpen, openClusterView } from "./cluster/view.tsx";
+import { openView, view } from "./views.tsx";
 import { board, other, place, play, recording, unit } from "./state.ts";
 
 /** The error in the opened link. */
@@ -23,11 +23,12 @@ export const isRunning = signal(false);
 async function openRun(link: string): Promise<void> {
   isRunning.value = true;
   try {
-    const { filmRun } = await import("./world/seeds.ts");
-    const film = filmRun(link);
+    const { record } = await import("./world/seeds.ts");
+    const recorded = record(link);
+    const { film } = recorded;
     // Between these two changes, the play on the board would have no recording.
     batch(() => {
-      recording.value = { link: link.replace(/^#/, ""), film };
+      recording.value = recorded;
       open({ play: film.play, at: film.moments.length - 1 });
     });
   } catch (failure) {
@@ -45,8 +46,7 @@ const openAddress = (): void => batch(openNamed);
 
 function openNamed(): void {
   trouble.value = undefined;
-  isClusterOpen.value = location.hash === clusterLink;
-  if (isClusterOpen.value) return void openClusterView();
+  if (openView(location.hash)) return;
   if (location.hash.length < 2) return beginPage();
   try {
     if (/^#(seed|explored)\//.test(location.hash)) return void openRun(decodeURIComponent(location.hash));
@@ -117,7 +117,7 @@ export function followAddress(): void {
     isReading = false;
   });
   effect(() => {
-    if (isClusterOpen.value || isRunning.value) return;
+    if (view.value !== undefined || isRunning.value) return;
     const hash = `#${linkOfNow()}`;
     const turn = takeTurn();
     // A bad link stays in the address, so that it can be corrected, until the user makes a move.

@@ -5,7 +5,6 @@ import { useRef } from "preact/hooks";
 import { isRunning, linkOfNow, trouble } from "./address.ts";
 import { opened, openChapter } from "./chapter.ts";
 import { stepBack, stepOn, stopAt, togglePlaying } from "./clock.ts";
-import { clusterLink, isClusterOpen, ClusterView } from "./cluster/view.tsx";
 import { Controls } from "./controls.tsx";
 import { Events } from "./events.tsx";
 import { hasPicked, open, picked, undo } from "./actions.ts";
@@ -14,8 +13,9 @@ import { Picture } from "./picture.tsx";
 import { Sequence } from "./sequence.tsx";
 import { Split } from "./split.tsx";
 import { Share } from "./share.tsx";
-import { board, boards, end, other, play } from "./state.ts";
+import { board, boards, end, other, play, recording } from "./state.ts";
 import { VerdictLine } from "./verdict.tsx";
+import { clusterLink, museumLink, view, ViewPage } from "./views.tsx";
 import { Why } from "./why.tsx";
 import { titleOf } from "./words.ts";
 
@@ -23,7 +23,7 @@ import { titleOf } from "./words.ts";
 export const isEmbedded = window.parent !== window;
 
 export function App() {
-  return isClusterOpen.value ? <ClusterView /> : <Theatre />;
+  return view.value === undefined ? <Theatre /> : <ViewPage key={view.value.name} {...view.value} />;
 }
 
 function Theatre() {
@@ -67,6 +67,8 @@ function Theatre() {
 function Header() {
   const recorded = board.recorded.value;
   const isChapter = opened.value !== undefined;
+  // Only a scenario that the user has chosen for comparison stays beside the next one.
+  const kept = isChapter || prepared.value !== undefined ? undefined : other.value?.play.value;
   return (
     <header>
       <h1>
@@ -82,6 +84,7 @@ function Header() {
             {title}
           </a>
         ))}
+        <a href={museumLink}>Museum of bugs</a>
         <a href={clusterLink}>Run it for real</a>
       </nav>
       <div class="choices">
@@ -89,7 +92,7 @@ function Header() {
           label="Scenario"
           value={!isChapter && recorded === undefined ? play.value : undefined}
           none={recorded ?? (isChapter ? "all scenarios …" : undefined)}
-          choose={(chosen) => chosen && open({ ...chosen, beside: chosen.beside ?? other.value?.play.value })}
+          choose={(chosen) => chosen && open({ ...chosen, beside: chosen.beside ?? kept })}
         >
           <optgroup label="side by side">
             {comparisons.map(([link, title]) => (
@@ -122,21 +125,38 @@ function EmbeddedHeader() {
   );
 }
 
-/** The question of the chapter, or the topic of the scenario. */
-const topic = computed(() => {
+/** The title of the prepared comparison that is shown. */
+const prepared = computed(() => {
   const links = boards.value.map(({ play: { value } }) => `${value.protocol}/${value.scenario}`);
-  const [, prepared] = comparisons.find(([link]) => link === links.join("/and/")) ?? [];
-  return opened.value?.chapter.question ?? prepared ?? board.shown.value.title;
+  return comparisons.find(([link]) => link === links.join("/and/"))?.[1];
 });
+
+const exhibit = computed(() => (board.recorded.value === undefined ? undefined : recording.value?.exhibit));
+
+/** The question of the chapter, or the topic of the scenario. */
+const topic = computed(
+  () => opened.value?.chapter.question ?? prepared.value ?? exhibit.value?.title ?? board.shown.value.title,
+);
 
 /** Names the page in the browser's tabs, history and bookmarks after its topic. */
 export function followTopic(): void {
-  effect(() => void (document.title = `${topic.value} – Synod playground`));
+  effect(() => void (document.title = `${view.value?.name ?? topic.value} – Synod playground`));
 }
 
-/** The topic, with the parts of a chapter. */
+/** The topic, with the story of an exhibit or the parts of a chapter. */
 function Title() {
   const now = opened.value;
+  if (exhibit.value !== undefined) {
+    const { title, story, source } = exhibit.value;
+    return (
+      <div class="question">
+        <h2>{title}</h2>
+        <p class="intro story">
+          {story} <cite>{source}</cite>
+        </p>
+      </div>
+    );
+  }
   if (now === undefined) return <h2 class="title">{topic}</h2>;
   const { chapter, part } = now;
   return (
@@ -260,7 +280,8 @@ export function listenToKeys(): void {
       event.target instanceof Element ? event.target.closest("select, input:not([type=range]), button") : null;
     const isOwn = wants !== null && (wants.tagName !== "BUTTON" || event.key === " ");
     const act = keys[event.key];
-    if (isClusterOpen.value || isOwn || act === undefined || event.ctrlKey || event.metaKey || event.altKey) return;
+    if (view.value !== undefined || isOwn || act === undefined || event.ctrlKey || event.metaKey || event.altKey)
+      return;
     event.preventDefault();
     act();
   });

@@ -16,7 +16,7 @@ export function Events() {
               onClick={() => stopAt(at + atRest)}
             >
               <span class="time">{at}</span>
-              <span>{deeds.length > 0 ? deeds.join(" ") : "All messages have arrived."}</span>
+              <span>{deeds.length > 0 ? deeds.join(" ") : "No message is sent."}</span>
             </button>
           </li>
         );

@@ -29,6 +29,7 @@ const parts = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74];
 
 export function labelsOf(
   messages: readonly (readonly [index: number, message: TracedMessage])[],
+  dots: readonly Place[],
   layout: Layout,
 ): readonly Label[] {
   const { em } = layout;
@@ -43,7 +44,7 @@ export function labelsOf(
   }
   const all = [...groups.values()];
   const alike = (text: string): number => all.filter((each) => each.text === text).length;
-  const taken: Box[] = [...layout.obstacles, ...messages.flatMap(([, message]) => dotOf(message, layout))];
+  const taken: Box[] = [...layout.obstacles, ...dots.map((dot) => areaOf(dot, em))];
   const labels: Label[] = [];
   for (const { group, text } of all.toSorted((one, other) => alike(one.text) - alike(other.text))) {
     const found = findPlace(group, text, layout, taken);
@@ -94,12 +95,9 @@ function widthOf(text: string, em: number): number {
 }
 
 /** The area of a message at rest. */
-function dotOf({ from, to }: TracedMessage, layout: Layout): readonly Box[] {
-  const way = wayOf(layout, from, to);
-  if (way === undefined) return [];
-  const { x, y } = along(way, 0.5);
-  const half = 0.5 * layout.em;
-  return [{ left: x - half, right: x + half, top: y - half, bottom: y + half }];
+function areaOf({ x, y }: Place, em: number): Box {
+  const half = 0.5 * em;
+  return { left: x - half, right: x + half, top: y - half, bottom: y + half };
 }
 
 function overlap(one: Box, other: Box): boolean {

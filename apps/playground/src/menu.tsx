@@ -79,8 +79,9 @@ function OfMessage({ board, index }: { readonly board: Board; readonly index: nu
   );
 }
 
-/** The possible actions. If an action is in effect, the menu offers to undo it instead. */
+/** The possible actions; a recorded run has none. If an action is in effect, the menu offers to undo it instead. */
 function offered(board: Board, who: string, { state, isLying }: Seen): typeof blows.up {
+  if (board.recorded.value !== undefined) return [];
   const isProposer = board.play.value.protocol === "basic" && who.startsWith("proposer") && state === "up";
   return [
     ...blows[state].map((blow): (typeof blows.up)[number] => {

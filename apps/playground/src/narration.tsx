@@ -9,7 +9,7 @@ import { tellNotes } from "./words.ts";
 const mostTold = 3;
 
 export function Narration({ board }: { readonly board: Board }) {
-  const { messages, summary, breach } = board.shown.value;
+  const { messages, summary, breach, isExcerpt, title } = board.shown.value;
   const steps = board.steps.value;
   const at = lastStep(steps);
   const all = board.told.value.get(at) ?? [];
@@ -45,6 +45,7 @@ export function Narration({ board }: { readonly board: Board }) {
         )}
         {messages.length === 0 && <p>Nothing is sent.</p>}
       </div>
+      {isExcerpt && <p class="reason">{title}. Not all of them may have arrived.</p>}
     </section>
   );
 }

@@ -1,14 +1,15 @@
 /** The picture: the roles on their nodes, the quorums around them, and the messages between them. */
-import { marksOf, nameOf, type TracedMessage } from "@synod/stage/internal";
+import { marksOf, nameOf } from "@synod/stage/internal";
 import { untracked, useSignalEffect } from "@preact/signals";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { hasPicked, isPicked, pick } from "./actions.ts";
+import { dotsOf, partAt, placeOn } from "./dots.ts";
 import { labelsOf } from "./labels.ts";
 import { Menu } from "./menu.tsx";
 import { bandsOf, nodesOf } from "./partition.ts";
 import { along, layoutOf, pathOf, wayOf, type Layout, type Room } from "./picture-layout.ts";
 import { ringOf } from "./rings.ts";
-import { messagesUnderWay, boards, landsAt, momentOf, time, unit, type Board } from "./state.ts";
+import { atRest, messagesUnderWay, boards, momentOf, time, unit, type Board } from "./state.ts";
 import { phaseOf, shortName, stateOf } from "./words.ts";
 
 interface Drawn {
@@ -47,7 +48,10 @@ export function Picture({ board }: { readonly board: Board }) {
   }, [isAlone]);
   const { cast, play } = board.shown.value;
   const layout = useMemo(() => layoutOf(cast, room), [cast, room]);
-  const inviting = hasPicked.value ? undefined : cast.find((who) => momentOf(board).get(who)?.state === "up");
+  const inviting =
+    hasPicked.value || board.recorded.value !== undefined
+      ? undefined
+      : cast.find((who) => momentOf(board).get(who)?.state === "up");
   return (
     <div class="picture" ref={frame} style={{ height: `${layout.height}px` }}>
       {room.width > 0 && (
@@ -101,8 +105,8 @@ function Role({ name, board, layout, isInviting }: Drawn & { readonly name: stri
   const marks = marksOf(film, name, seen, unit.value);
   const quorums = board.quorums.value;
   const isShared = quorums?.shared.includes(name) === true;
-  const colourOf = (text: string): number =>
-    quorums?.accepted.findIndex(({ value }) => text === `accepted ${value}`) ?? 0;
+  const colourOf = (value: string | undefined): number =>
+    quorums?.accepted.findIndex((each) => each.value === value) ?? 0;
   const told = marks.map(({ text }) => text);
   return (
     <button
@@ -117,8 +121,8 @@ function Role({ name, board, layout, isInviting }: Drawn & { readonly name: stri
     >
       <strong style={nameStyle}>{title}</strong>
       <span>{stateOf(name, seen, card.width < longState * em, layout.isTiny)}</span>
-      {marks.slice(0, 1).map(({ text, short = text, tone, isVolatile }) => (
-        <em key={text} class={`${tone} value-${colourOf(text)} ${isVolatile === true ? "volatile" : ""}`}>
+      {marks.slice(0, 1).map(({ text, short = text, value, tone, isVolatile }) => (
+        <em key={text} class={`${tone} value-${colourOf(value)} ${isVolatile === true ? "volatile" : ""}`}>
           {layout.isNarrow || layout.isTiny ? short.replace(/^accepted /, "") : short}
         </em>
       ))}
@@ -170,14 +174,13 @@ function Messages({ board, layout }: Drawn) {
   const film = board.shown.value;
   const indices = messagesUnderWay(film, unit.value);
   const elements = useRef(new Map<number, HTMLElement>());
-  const labels = useMemo(
-    () =>
-      labelsOf(
-        indices.flatMap((index) => (film.messages[index] ? [[index, film.messages[index]]] : [])),
-        layout,
-      ),
-    [film, unit.value, layout],
-  );
+  const { dots, labels } = useMemo(() => {
+    const shown = indices.flatMap((index) => (film.messages[index] ? [[index, film.messages[index]] as const] : []));
+    const dots = dotsOf(shown, unit.value + atRest, layout);
+    return { dots, labels: labelsOf(shown, [...dots.values()], layout) };
+  }, [film, unit.value, layout]);
+  const shifts = useRef(dots);
+  shifts.current = dots;
 
   const place = (): void => {
     const now = time.value;
@@ -185,9 +188,10 @@ function Messages({ board, layout }: Drawn) {
       const message = board.shown.value.messages[index];
       const way = message && wayOf(layout, message.from, message.to);
       if (message === undefined || way === undefined) continue;
-      const part = (now - message.at) / Math.max(landsAt(message) - message.at, 0.001);
+      const part = partAt(message, now);
       const { x, y } = along(way, placeOn(message, part));
-      element.style.transform = `translate(${x}px, ${y}px)`;
+      const { shift = { x: 0, y: 0 } } = shifts.current.get(index) ?? {};
+      element.style.transform = `translate(${x + shift.x}px, ${y + shift.y}px)`;
       const isLost = message.lost !== undefined && message.lost !== "down" && message.lost !== "held";
       element.style.opacity = isLost ? String(Math.max(0, 1.3 - part * 1.3)) : "1";
     }
@@ -230,10 +234,4 @@ function Messages({ board, layout }: Drawn) {
       ))}
     </>
   );
-}
-
-/** How far a message is on its path. A held message waits near its sender, and a lost one never arrives. */
-function placeOn({ lost }: TracedMessage, part: number): number {
-  if (lost === "held") return 0.3;
-  return Math.min(1, part) * (lost === undefined || lost === "down" ? 1 : 0.6);
 }

@@ -2,6 +2,7 @@
  * The state of the page: one play, or two that are compared, and the current time. Everything on the page follows from
  * it.
  */
+import type { Exhibit } from "@synod/museum";
 import { film, newsIn, quorumsAt, tell, type Film, type Linked, type Play, type Quorums } from "@synod/stage/internal";
 import { computed, signal, type ReadonlySignal, type Signal } from "@preact/signals";
 
@@ -24,6 +25,8 @@ export interface Board {
 export interface Recording {
   readonly link: string;
   readonly film: Film;
+  /** The known bug that its roles have. */
+  readonly exhibit: Exhibit | undefined;
 }
 
 /** The last recorded run. It is shown as long as its play is on a board. */

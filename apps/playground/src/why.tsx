@@ -10,6 +10,16 @@ export function Why() {
   const film = shown.value;
   const moment = film.moments[unit.value];
   if (moment === undefined) return null;
+  if (film.isExcerpt) {
+    return (
+      <div class="why">
+        <p>
+          This is a part of a simulated run. A card shows what its role has said in its messages, with its last vote in
+          the slots that the broken rule names. What the disks hold and what the learners know is not recorded.
+        </p>
+      </div>
+    );
+  }
   return (
     <div class="why">
       <Quorums moment={moment} />

@@ -90,6 +90,7 @@ const titles: Readonly<Partial<Record<string, string>>> = {
   byzantine: "Byzantine Paxos",
   "fast-byzantine": "Fast Byzantine Paxos",
   derecho: "Derecho",
+  peers: "Peers",
   commit: "Paxos Commit",
   "two-phase": "Two-phase commit",
   "three-phase": "Three-phase commit",

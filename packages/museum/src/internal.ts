@@ -16,6 +16,7 @@ export * from "./explored/ruling.ts";
 export type * from "./explored/small-cluster.ts";
 export * from "./explored/small-run.ts";
 export * from "./explored/step-link.ts";
+export { found, linkTo } from "./found-seeds.ts";
 export * from "./seed-link.ts";
 export * from "./seeds.ts";
 export { mostSeeds } from "./tour.ts";

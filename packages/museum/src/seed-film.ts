@@ -4,8 +4,9 @@
  * may be a microsecond or a second.
  */
 import type { Film, TracedMessage } from "@synod/stage";
-import { inOrderOfFlow, stepsOf, twoFacedIn, type Moment, type Shown } from "@synod/stage/internal";
-import { Ending, showSeconds, watchMessages, type Run } from "@synod/world/internal";
+import { inOrderOfFlow, stepsOf, twoFacedIn, type Moment } from "@synod/stage/internal";
+import { Ending, watchMessages, type RunOptions, type Violation } from "@synod/world/internal";
+import { tellFault, tellViolation } from "./seed-words.ts";
 import { SeenStates } from "./seen-states.ts";
 import { executorOf, protocolOf, type SeedRun } from "./seeds.ts";
 
@@ -13,26 +14,36 @@ const mostMessages = 80;
 
 /** @throws RangeError when there is no such run */
 export function filmSeed(which: SeedRun): Film {
-  const { seed, target, only, people } = which;
-  const options = { seed, ...(only === undefined ? {} : { only }), ...(people === undefined ? {} : { people }) };
-  const execute = executorOf(which);
+  return filmViolation(which, executorOf(which)(optionsOf(which)).violation);
+}
+
+function optionsOf({ seed, only, people }: SeedRun): RunOptions {
+  return { seed, ...(only === undefined ? {} : { only }), ...(people === undefined ? {} : { people }) };
+}
+
+/** Runs a seed again, when its violation is known, and with it the messages that matter. */
+export function filmViolation(which: SeedRun, violation: Violation | undefined): Film {
+  const { seed, target } = which;
   const protocol = protocolOf(target);
-  const ending = new Ending(mostMessages, execute(options).violation);
-  const states = new SeenStates(protocol);
-  const { sent } = watchMessages(states.take);
-  const run = execute({
-    ...options,
-    sent: (...message) => {
-      ending.options.sent(...message);
-      sent(...message);
-    },
+  const ending = new Ending(mostMessages, violation);
+  const states = new SeenStates(protocol, ending.slots);
+  const run = executorOf(which)({
+    ...optionsOf(which),
+    ...watchMessages((message) => {
+      ending.take(message);
+      states.take(message);
+    }, ending.slots),
     lived: (...life) => {
-      ending.options.lived(...life);
+      ending.lived(...life);
       states.lived(...life);
     },
   });
-  const trace = ending.trace(run);
-  const times = [...new Set([...trace.messages, ...trace.notes].map(({ at }) => at))].sort((one, other) => one - other);
+  const trace = ending.trace(run, (fault) => tellFault(fault, protocol));
+  const timed = [
+    ...trace.notes,
+    ...(violation === undefined ? [] : [{ at: violation.at, text: "the rule is broken" }]),
+  ];
+  const times = [...new Set([...trace.messages, ...timed].map(({ at }) => at))].sort((one, other) => one - other);
   const unitOf = new Map(times.map((at, unit) => [at, unit]));
   const inUnits = <Event extends { readonly at: number }>(event: Event): Event => ({
     ...event,
@@ -44,12 +55,13 @@ export function filmSeed(which: SeedRun): Film {
   const moments: readonly Moment[] = times.map(
     (at) => new Map(cast.filter((who) => !who.startsWith("client")).map((who) => [who, names.in(states.at(who, at))])),
   );
-  const notes = trace.notes.map(inUnits);
-  const { violation } = run;
-  const bug = target.kind === "exhibit" ? ` with ${target.name}` : "";
+  const notes = timed.map(inUnits);
+  const bug = target.kind === "exhibit" ? target.name : undefined;
   return {
     play: { protocol, scenario: `seed-${seed}`, moves: [], more: 0 },
-    title: `${protocol}${bug}, seed ${seed}: ${ending.words}`,
+    title: `${protocol}${bug === undefined ? "" : ` with ${bug}`}, seed ${seed}: ${ending.words}`,
+    bug,
+    isExcerpt: true,
     cast,
     messages,
     notes,
@@ -66,52 +78,21 @@ export function filmSeed(which: SeedRun): Film {
     twoFaced: twoFacedIn(messages),
     operations: [],
     isJudged: false,
-    breach: violation && { at: times.length - 1, message: tellViolation(violation, messages) },
-    summary: trace.outcome.summary,
+    breach: violation && { at: unitOf.get(violation.at) ?? 0, message: names.in(tellViolation(violation, protocol)) },
+    summary: violation === undefined ? "No rule is broken." : "A rule is broken.",
     hash: run.hash,
   };
 }
 
-/** The rule of each checker. Other checkers are shown by name. */
-const rules: Readonly<Partial<Record<string, string>>> = {
-  p2c: "P2c, a proposer must propose the newest value that its quorum has accepted",
-  agreement: "no two different values may be chosen",
-  linearizability: "clients must be answered as by a single copy",
-  progress: "once the faults are over, all must go on",
-  durability: "what a role has told must be on its disk",
-};
+/** A digest and a length. In a violation, the content of the value follows, which the picture does not show. */
+const digests = /\b([0-9a-f]{8}\/\d+)\b(?: \([^()]*\))?/g;
 
-type Violation = NonNullable<Run["violation"]>;
-
-/** The rule first, then how it was broken, with the names that the values have in the picture. */
-function tellViolation({ checker, at, message }: Violation, messages: readonly TracedMessage[]): string {
-  const [, slot = "0"] = /\bslot (\d+)/.exec(message) ?? [];
-  const valueIn = (ballot: string | undefined): Shown | undefined =>
-    messages
-      .flatMap((each) => [each, ...(Array.isArray(each["accepted"]) ? (each["accepted"] as readonly object[]) : [])])
-      .map((each) => each as Readonly<Partial<Record<string, Shown>>>)
-      .find((each) => String(each["ballot"]) === ballot && String(each["slot"] ?? 0) === slot && each["value"])?.[
-      "value"
-    ];
-  const requests = "session \\d+ request \\d+(?: and session \\d+ request \\d+)*";
-  const told = message
-    .replace(new RegExp(`(ballot (\\d+) proposes )${requests}`), (all, start: string, ballot: string) => {
-      const value = valueIn(ballot);
-      return value === undefined ? all : `${start}${String(value)}`;
-    })
-    .replace(new RegExp(`${requests}(?= in ballot (\\d+))`, "g"), (all, ballot: string) =>
-      String(valueIn(ballot) ?? all),
-    );
-  return `rule broken after ${showSeconds(at)}: ${rules[checker] ?? checker}. ${told.slice(0, 1).toUpperCase()}${told.slice(1)}`;
-}
-
-/** Short names for values, which a run knows by their digest and length: A is the first that is shown. */
+/** Short names for values: A is the first that is shown. */
 class ValueNames {
   readonly #names = new Map<string, string>();
 
   in<Told>(told: Told): Told {
-    if (typeof told === "string")
-      return told.replace(/\b[0-9a-f]{8}\/\d+\b/g, (digest) => this.#nameOf(digest)) as Told;
+    if (typeof told === "string") return told.replace(digests, (_, digest: string) => this.#nameOf(digest)) as Told;
     if (Array.isArray(told)) return told.map((each: unknown) => this.in(each)) as Told;
     if (typeof told !== "object" || told === null) return told;
     return Object.fromEntries(Object.entries(told).map(([name, field]) => [name, this.in<unknown>(field)])) as Told;

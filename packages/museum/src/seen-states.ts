@@ -1,5 +1,9 @@
-/** Reconstructs the states of roles during a run from their messages and the ends of their processes. */
-import { voteKindOf, type Seen, type Shown, type TracedMessage } from "@synod/stage/internal";
+/**
+ * Reconstructs the states of roles during a run from their messages and the lives of their processes. What no message
+ * tells, such as whether a proposer still leads, is left out.
+ */
+import { nodeRoles } from "@synod/protocol/internal";
+import { Proposals, voteKindOf, type Seen, type TracedMessage } from "@synod/stage/internal";
 import type { Lived } from "@synod/world/internal";
 
 interface Snapshot {
@@ -7,53 +11,59 @@ interface Snapshot {
   readonly seen: Seen;
 }
 
-const unseen: Seen = { state: "up", status: {}, isLying: false, disk: [], learned: [] };
-
-/** The largest number of changes that are remembered for a role. In a long run, the first ones are forgotten. */
-const mostKept = 10_000;
+const unstarted: Seen = { state: "down", status: {}, isLying: false, disk: [], learned: [] };
 
 export class SeenStates {
-  readonly #voteKind: string;
+  readonly #protocol: string;
+  readonly #slots: readonly number[];
   readonly #roles = new Map<string, Snapshot[]>();
-  /** Values as leaders proposed them: an Accepted may name only its slot. */
-  readonly #proposed = new Map<string, Shown>();
+  readonly #proposals = new Proposals();
 
-  constructor(protocol: string) {
-    this.#voteKind = voteKindOf(protocol);
+  /** @param slots the slots whose votes are shown */
+  constructor(protocol: string, slots: readonly number[]) {
+    this.#protocol = protocol;
+    this.#slots = slots;
   }
 
-  readonly take = ({ at, from, kind, ballot = 0, slot, value, digest }: TracedMessage): void => {
-    const isProposer = from.startsWith("proposer");
-    const place = `${String(slot ?? 0)} ${String(ballot)}`;
-    if (kind === "Accept" && value !== undefined) this.#proposed.set(place, value);
-    if (isProposer && kind === "Prepare")
-      this.#change(from, at, { status: { state: "preparing", ballot: Number(ballot) } });
-    if (isProposer && kind === "Accept")
-      this.#change(from, at, { status: { state: "leading", ballot: Number(ballot) } });
-    if (!from.startsWith("acceptor")) return;
-    if (kind === "Promised") this.#change(from, at, { status: { promised: Number(ballot) } });
-    if (kind !== "Accepted" || typeof ballot !== "number") return;
-    const accepted = value ?? this.#proposed.get(place) ?? digest ?? "";
-    const entry = { kind: this.#voteKind, ballot, slot: slot ?? 0, value: accepted };
-    this.#change(from, at, { status: { promised: ballot }, disk: [{ entry, isDurable: true }] });
+  readonly take = (message: TracedMessage): void => {
+    const { from, kind, ballot, slot } = message;
+    // In Paxos Commit, each transaction has ballots of its own.
+    if (typeof ballot !== "number" || "transaction" in message) return;
+    if (from.startsWith("proposer") && /^(Prepare|Accept)$/.test(kind)) this.#raise(message, "ballot", ballot);
+    if (from.startsWith("acceptor") && /^(Promised|Accepted)$/.test(kind)) this.#raise(message, "promised", ballot);
+    if (typeof slot !== "number" || !this.#slots.includes(slot)) return;
+    if (kind === "Accept") this.#proposals.take(message);
+    if (kind === "Accepted" && from.startsWith("acceptor")) this.#vote(message, ballot, slot);
   };
 
   readonly lived = (at: number, who: string, what: Lived): void => {
-    const state = what === "ends" ? "down" : "up";
-    const node = who.split(" ")[1];
-    // A process is a node or a role of one.
-    const isOf = (role: string): boolean => role === who || (who.startsWith("node ") && role.split(" ")[1] === node);
-    for (const role of [...this.#roles.keys()].filter(isOf)) this.#change(role, at, { state });
+    // A process has one role, or all roles of its node.
+    for (const role of who.startsWith("node ") ? nodeRoles.map((name) => who.replace("node", name)) : [who]) {
+      // A proposer that starts again has no ballot yet.
+      const forgotten = role.startsWith("proposer") ? { status: {} } : {};
+      this.#change(role, at, { ...forgotten, state: what === "ends" ? "down" : "up" });
+    }
   };
 
   at(role: string, time: number): Seen {
-    return this.#roles.get(role)?.findLast(({ at }) => at <= time)?.seen ?? unseen;
+    return this.#roles.get(role)?.findLast(({ at }) => at <= time)?.seen ?? unstarted;
+  }
+
+  #raise({ from, at }: TracedMessage, name: "ballot" | "promised", ballot: number): void {
+    if (ballot > Number(this.at(from, at).status[name] ?? 0)) this.#change(from, at, { status: { [name]: ballot } });
+  }
+
+  #vote(message: TracedMessage, ballot: number, slot: number): void {
+    // A vote that names a digest may be for another value than the leader has proposed to this acceptor.
+    const value = message["value"] ?? ("digest" in message ? undefined : this.#proposals.acceptedIn(message));
+    const kind = voteKindOf(this.#protocol);
+    const disk = value === undefined ? [] : [{ entry: { kind, ballot, slot, value }, isDurable: true }];
+    this.#change(message.from, message.at, { disk });
   }
 
   #change(role: string, at: number, change: Partial<Seen>): void {
     const known = this.#roles.get(role) ?? [];
-    const before = known.at(-1)?.seen ?? unseen;
-    known.push({ at, seen: { ...before, ...change } });
-    this.#roles.set(role, known.length > mostKept ? known.slice(-mostKept / 2) : known);
+    known.push({ at, seen: { ...this.at(role, at), ...change } });
+    this.#roles.set(role, known);
   }
 }

@@ -1,11 +1,12 @@
 /**
  * Visits to the exhibits of some protocols. A checker finds each bug in the seed that `found.json` names, and the correct code
- * passes that seed. `npm run museum-seeds` records the seeds.
+ * passes that seed. What the playground says about the run is true. `npm run museum-seeds` records the seeds.
  */
-import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { simulate } from "@synod/world";
-import { exhibits } from "../src/index.ts";
+import { exhibits, found, linkTo, readSeedLink } from "../src/internal.ts";
+import { filmViolation } from "../src/seed-film.ts";
+import { expectTrue, RunFacts } from "./run-facts.ts";
 
 /** For each exhibit the checkers of the rules that its bug breaks. One of them must find it. */
 export const expected: readonly (readonly [RegExp, ...string[]])[] = [
@@ -27,8 +28,12 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^(same-acceptor-twice|minority-learned|votes-across-ballots|unverified-commit|old-votes-commit)$/, "learning"],
   [/^(equal-ballot-refused|duel-without-backoff|knowledge-not-recorded|stalled-leader-stays)$/, "progress"],
   [/^(silence-slept-through|voter-asleep)$/, "progress"],
-  [/^(classic-rule-for-fast-votes|recovery-too-early|any-too-early)$/, "p2c"],
-  [/^(fast-quorum-too-small|values-counted-together|own-vote-taken-for-chosen)$/, "learning"],
+  [
+    /^(quorum-off-by-one|quorums-that-miss|commit-by-minority|byzantine-small-quorum|fast-byzantine-small-quorum)$/,
+    "agreement",
+  ],
+  [/^(classic-rule-for-fast-votes|recovery-too-early|any-too-early|fast-quorum-too-small)$/, "p2c"],
+  [/^(values-counted-together|own-vote-taken-for-chosen)$/, "learning"],
   [/^second-vote-in-a-fast-ballot$/, "votes"],
   [/^(sync-reported-early|group-commit-.*|older-segment-not-synced|checkpoint-without-promise)$/, "durability"],
   [
@@ -66,21 +71,17 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^peer-listed-by-name$/, "progress"],
 ];
 
-interface Found {
-  readonly checker: string;
-  readonly seed: number;
-}
-
-const found: Readonly<Record<string, Found>> = JSON.parse(readFileSync(new URL("found.json", import.meta.url), "utf8"));
-
 export function testExhibits(isOf: (protocol: string) => boolean): void {
   test.each(exhibits.filter(({ simulation }) => isOf(simulation.name)))(
-    "finds $name in its seed, and nothing in the correct code",
+    "finds $name in its seed, tells it truly, and finds nothing in the correct code",
     ({ name, simulation, options }) => {
       const stale = `found.json is out of date: npm run museum-seeds ${name}`;
       const { checker, seed } = found[name] ?? {};
       if (checker === undefined || seed === undefined) throw new Error(stale);
-      expect(simulation.run({ ...options, seed }).violation?.checker, stale).toBe(checker);
+      const facts = new RunFacts();
+      const { violation } = simulation.run({ ...options, ...facts.options, seed });
+      expect(violation?.checker, stale).toBe(checker);
+      if (violation !== undefined) expectTrue(filmViolation(readSeedLink(linkTo(name)), violation), violation, facts);
       for (const [names, ...rules] of expected) if (names.test(name)) expect(rules).toContain(checker);
       expect(simulate({ ...options, protocol: simulation.name, seed }).violation).toBeUndefined();
     },

@@ -53,7 +53,7 @@ describe("a user", () => {
   });
 
   test.each([
-    ["basic/no-failure", "acceptor 2", /two values/],
+    ["basic/no-failure", "acceptor 2", /^learner 2 stops, .* contradict each other: acceptor 2 lied$/],
     ["byzantine/no-failure", "acceptor 2", undefined],
   ])("makes a role of %s lie, which only some protocols tolerate", (link, who, breach) => {
     const lied = playWith(link, 0, [{ act: "lie", who }]);
@@ -208,4 +208,18 @@ test.each([
 test("the summary names the roles that moves name, but the play does not have", () => {
   const { summary } = play("basic/no-failure/3-lie-accepter-2/3-crash-node-9/4-pause-node-3/5-pause-acceptor-1");
   expect(summary.match(/The play has no \w+ \d/g)).toEqual(["The play has no accepter 2", "The play has no node 9"]);
+});
+
+test("a transaction is not blocked while its decision is on its way", () => {
+  expect(verdictAt(play("commit/acceptor-dies/10-crash-acceptor-2/more-120"), 4).text).not.toContain("blocked");
+  expect(endOf("commit/acceptor-dies/8-crash-acceptor-2/more-120").text).toContain("blocked");
+});
+
+test("a liar that hides a chosen value is named as the cause", () => {
+  expect(quorumsAt(play("basic/old-value/5-lie-acceptor-2"), 10)?.conclusion).toContain(
+    "Acceptor 2 lies about what it has accepted. So proposer 2 cannot find out that V is chosen.",
+  );
+  expect(endOf("basic/old-value/1-lie-proposer-1").text).toBe(
+    "Client 1 was told no-op, which no client had asked for.",
+  );
 });

@@ -63,7 +63,12 @@ test.each([
 test("a learner's mistake with the fewest steps is found, although the first search meets a longer one before it", () => {
   const target = { kind: "exhibit", name: "fast-quorum-too-small" } as const;
   const exploration = { target, begins: "requests", ...limitsOf(target) };
-  expect(withSmallCluster(exploration, (cluster) => findBreach(spaceOf(cluster), nothing)?.steps)).toBe(11);
+  const steps = withSmallCluster(exploration, (cluster) => {
+    // If it takes all acceptors to choose a value, the learner counts too few of them.
+    const quorums = { ...cluster.quorums, fast: cluster.quorums.acceptors };
+    return findBreach(spaceOf({ ...cluster, quorums }), nothing)?.steps;
+  });
+  expect(steps).toBe(11);
 });
 
 test("every state of basic belongs to one that is visited", () => checkStates(tinyBasic(1, 2)));

@@ -76,7 +76,7 @@ export function smallBasic(
         ? [{ acceptor: from, slot: 0, ballot: message.ballot, value: showValue(message.value) }]
         : [],
     learnedIn: ({ value }) => ({ slot: 0, value: showValue(value) }),
-    quorums: sound,
+    quorums,
     alike: acceptors.map((node) => [addressOf("acceptor", node)]),
   };
 }

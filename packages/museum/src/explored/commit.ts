@@ -81,7 +81,7 @@ export function smallCommit(
         : outcomeIn(message, acceptors),
     showSlot: (slot) => (slot === 0 ? " for the transaction" : ` for participant ${slot}`),
     learnedIn: () => undefined,
-    quorums: sound.quorums,
+    quorums: configuration.quorums,
     alike: acceptors.map((acceptor) => [acceptor]),
   };
 }

@@ -103,7 +103,7 @@ export function smallFast(
         : [],
     learnedIn: (delivery) =>
       delivery.kind === "chosen" ? { slot: delivery.slot, value: showValue(delivery.value) } : undefined,
-    quorums: sound.quorums,
+    quorums: configuration.quorums,
     alike: acceptors.map((acceptor) => [acceptor]),
   };
 }

@@ -14,14 +14,14 @@ type AnyMessage = { readonly kind: string };
 /** @throws RangeError when there is no such cluster, or a step is impossible */
 export function filmSteps({ steps, ...exploration }: Explored): Film {
   const { target } = exploration;
-  const bug = target.kind === "exhibit" ? ` with ${target.name}` : "";
+  const bug = target.kind === "exhibit" ? target.name : undefined;
   return withSmallCluster(exploration, (cluster) => filmOf(cluster, steps, bug));
 }
 
 function filmOf<Message extends AnyMessage, Entry extends Message, Delivery>(
   cluster: SmallCluster<Message, Entry, Delivery>,
   steps: readonly Step[],
-  bug: string,
+  bug: string | undefined,
 ): Film {
   const { protocol } = cluster;
   const run = new SmallRun(cluster);
@@ -38,9 +38,9 @@ function filmOf<Message extends AnyMessage, Entry extends Message, Delivery>(
   const votes = castVotes(protocol, moments, new Map());
   const { broken } = run;
   const summary = broken === undefined ? "No rule is broken." : `A rule is broken: ${broken.rule}.`;
-  const title = `${protocol}${bug}: ${broken?.rule ?? `${steps.length} steps`}`;
+  const title = `${protocol}${bug === undefined ? "" : ` with ${bug}`}: ${broken?.rule ?? `${steps.length} steps`}`;
   return {
-    ...{ play: { protocol, scenario: "explored", moves: [], more: 0 }, title },
+    ...{ play: { protocol, scenario: "explored", moves: [], more: 0 }, title, bug, isExcerpt: false },
     cast: inOrderOfFlow(messages.flatMap(({ from, to }) => [from, to])),
     ...{ messages, notes, moments, steps: stepsOf({ messages, notes, moments }) },
     cutLinks: moments.map(() => []),

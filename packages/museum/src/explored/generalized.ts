@@ -128,7 +128,7 @@ export function smallGeneralized(
     votesIn: ({ from, to, message }) => (to === witness ? votesOf(from, message) : []),
     learnedIn: (delivery) =>
       delivery.kind === "chosen" ? { slot: delivery.slot, value: showValue(delivery.value) } : undefined,
-    quorums: sound.quorums,
+    quorums: configuration.quorums,
     alike: acceptors.map((acceptor) => [acceptor]),
   };
 }

@@ -76,7 +76,6 @@ export const bugsFound: Readonly<Partial<Record<string, Search>>> = {
   "history-replaced": {},
   "history-without-quorum": { ballots: 1, crashes: false, scene: "learner" },
   "longest-history-is-safe": { crashes: false, scene: "two-orders" },
-  "majority-for-a-fast-ballot": { nodes: 5, ballots: 1, crashes: false, scene: "learner" },
   "report-of-what-it-began-with": {},
 
   "delivered-before-all-hold": {},
@@ -110,6 +109,7 @@ const noSnapshots = "it needs snapshots, and the explored cluster takes none";
 const noHarm = "it breaks no rule: it only sends auxiliaries messages that they do not need";
 const oneInstance =
   "it needs classic ballots or the end of an instance, and an exploration of generalized reaches neither";
+const tooManyOrders = "it needs five acceptors and two ballots, and their histories would have too many states";
 const noData = "it loses writes of a transaction, and exploring checks only how the transaction ends";
 const sameMembers = "it needs a change of members, and those of the explored cluster stay the same";
 const oneSlotInFlight = "it needs several slots in flight while members change, and the explored leader then has one";
@@ -141,6 +141,7 @@ const bugsLeftOut: Readonly<Partial<Record<string, string>>> = {
     noReads,
   ),
   ...recordOf(["half-a-transaction"], noData),
+  ...recordOf(["majority-for-a-fast-ballot"], tooManyOrders),
   ...recordOf(["held-before-it-is-logged"], noRestarts),
   ...recordOf(["classic-ballot-orders-anew", "checkpoint-behind-whatever-there-is"], oneInstance),
   ...recordOf(["auxiliary-never-idle", "snapshot-told-to-auxiliaries"], noHarm),

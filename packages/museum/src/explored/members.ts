@@ -154,7 +154,7 @@ export function smallMembers(
       return first === undefined ? [] : first.value === theChange ? newMembers : oldMembers;
     },
     learnedIn: () => undefined,
-    quorums: sound.quorums,
+    quorums: configuration.quorums,
     alike: [],
   };
 }

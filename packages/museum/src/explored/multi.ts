@@ -121,7 +121,7 @@ export function smallMulti(
         : [],
     learnedIn: (delivery) =>
       delivery.kind === "chosen" ? { slot: delivery.slot, value: showValue(delivery.value) } : undefined,
-    quorums: sound.quorums,
+    quorums: configuration.quorums,
     alike: nodes
       .filter((node) => !apart.includes(node))
       .map((node) => [addressOf("acceptor", node), addressOf("learner", node)]),

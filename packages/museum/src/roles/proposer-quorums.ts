@@ -42,6 +42,7 @@ const quorumsThatMiss: Exhibit = {
   simulation: multiWith({
     configuration: (configuration) => ({ ...configuration, quorums: unchecked(configuration.nodes.length, 2, 3) }),
   }),
+  options: { nodes: 5, faults: ["constrained-election"] },
 };
 
 /** A node that believes in fewer members sends nothing to the others and takes nothing from them. */

@@ -4,6 +4,7 @@
 import { nodeOf, showAddress } from "@synod/protocol";
 import type { Note, TracedMessage } from "../trace/trace.ts";
 import type { Move } from "./moves.ts";
+import { namesOf } from "./names.ts";
 import type { Chosen, Moment, QuorumSizes, Spectator, WatchedStage } from "./spectator.ts";
 
 /** The effect of each move, for a note that begins with the name of its object. */
@@ -30,6 +31,8 @@ const effects: Readonly<Record<Move["act"], string>> = {
 export interface Breach {
   readonly at: number;
   readonly message: string;
+  /** The slot that has two values, if that is the broken rule. */
+  readonly slot?: number;
 }
 
 export class Camera implements Spectator {
@@ -101,8 +104,14 @@ export class Camera implements Spectator {
 
   ruleBroken(stage: WatchedStage, who: string, failure: unknown): void {
     const reason = failure instanceof Error ? failure.message : String(failure);
-    stage.note(`${who} stops: ${reason}`);
-    this.#breach ??= { at: stage.now, message: `${who}: ${reason}` };
+    const liars = [...stage.lies].flatMap((index) => stage.messages[index]?.from ?? []);
+    // A role believes what it is told, so after a lie its own account may be false.
+    const message =
+      liars.length === 0
+        ? `${who} stops: ${reason}`
+        : `${who} stops, because it got messages that contradict each other: ${namesOf(liars)} lied`;
+    stage.note(message);
+    this.#breach ??= { at: stage.now, message };
   }
 
   /** No two learners may know different values for one slot. This is the purpose of consensus. */
@@ -111,7 +120,7 @@ export class Camera implements Spectator {
     if (first === undefined) this.#chosen.set(slot, { who, value });
     else if (first.value !== value) {
       const where = slot === 0 ? "" : ` in slot ${slot}`;
-      this.#breach ??= { at, message: `${first.who} knows ${first.value}${where}, and ${who} knows ${value}` };
+      this.#breach ??= { at, slot, message: `${first.who} knows ${first.value}${where}, and ${who} knows ${value}` };
     }
   }
 }

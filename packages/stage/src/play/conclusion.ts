@@ -10,6 +10,8 @@ export interface Promises {
   readonly proposer: string;
   readonly ballot: number;
   readonly by: readonly string[];
+  /** Those of them whose promise is a lie. */
+  readonly liars: readonly string[];
   /** The number of promises that the proposer needs. */
   readonly needed: number;
   /** The promises apply to all slots from this one on; 0 for protocols that choose a single value. */
@@ -39,6 +41,12 @@ export interface Situation {
   readonly chosen: readonly Choice[];
   /** The names of all acceptors. */
   readonly acceptors: readonly string[];
+  /** The roles that have lied by now. */
+  readonly liars: readonly string[];
+  /** Whether a role has a bug. */
+  readonly hasBug: boolean;
+  /** Whether the disk of an acceptor has no vote. */
+  readonly isBlank: (acceptor: string) => boolean;
   /** The number of acceptors that choose a value in a ballot. */
   readonly neededIn: (ballot: number) => number;
 }
@@ -57,10 +65,19 @@ export function concludeFrom(situation: Situation): string {
   const [chosen] = full;
   if (chosen !== undefined) {
     const { value, by, ballot } = chosen;
-    return `${capital(value)} is chosen${where}: ${namesOf(by)} accepted it in ballot ${ballot}. Any quorum that promises a higher ballot includes ${sharedIn[protocol] ?? "one of them"}, so that every later proposer hears of it.`;
+    const fact = `${capital(value)} is chosen${where}: ${namesOf(by)} accepted it in ballot ${ballot}.`;
+    if (!keepsAssumptions(situation) || by.some(situation.isBlank)) return fact;
+    return `${fact} Any quorum that promises a higher ballot includes ${sharedIn[protocol] ?? "one of them"}, so that every later proposer hears of it.`;
   }
   const each = accepted.map(({ by, value }) => `${namesOf(by)} accepted ${value}`);
-  return `${capital(listOf(each))}${where}. It takes ${first.needed} acceptors to choose a value.`;
+  const honest = situation.liars.some((who) => who.startsWith("acceptor")) ? " honest" : "";
+  return `${capital(listOf(each))}${where}. It takes ${first.needed}${honest} acceptors to choose a value.`;
+}
+
+/** Whether the arguments for the protocol hold. In the scenarios, the Byzantine protocols tolerate one lying node. */
+function keepsAssumptions({ protocol, liars, hasBug }: Situation): boolean {
+  const nodes = new Set(liars.map((who) => who.split(" ")[1]));
+  return !hasBug && nodes.size <= (protocol.endsWith("byzantine") ? 1 : 0);
 }
 
 /** The acceptors that two quorums share, for protocols in which one shared acceptor is not enough. */
@@ -74,15 +91,24 @@ function fromPromises(promises: Promises, situation: Situation): string {
   const { proposer, by, told, proposed } = promises;
   const { protocol } = situation;
   const beginning = `${capital(proposer)} goes by the promises of ${namesOf(by)}.`;
+  if (promises.liars.length > 0) return `${beginning} ${misled(promises, situation)}`;
   if (protocol === "fast") return `${beginning} ${ofFast(promises, situation)}`;
   if (protocol !== "basic" && protocol !== "multi") return beginning;
   const [one, another] = told;
   if (one === undefined)
     return `${beginning} ${protocol === "multi" ? freeInLog(promises) : free(promises, situation)}`;
+  // Only a lie or a bug gives a classic ballot two values, and no rule says which one counts.
+  if (new Set(told.map(({ slot }) => slot)).size < told.length) return beginning;
   if (protocol === "basic" && proposed !== undefined && proposed !== one.value) {
     return `${capital(proposer)} was told of ${one.value}, and proposes ${proposed} all the same. Nothing in the acceptors prevents that: they rely on its keeping the rule.`;
   }
   return `${beginning} ${another === undefined ? mustPropose(one, promises, situation) : mustFinish(promises)}`;
+}
+
+function misled({ proposer, liars, told }: Promises, { chosen, protocol }: Situation): string {
+  const lie = `${capital(namesOf(liars))} ${liars.length === 1 ? "lies about what it has" : "lie about what they have"} accepted.`;
+  const [hidden] = protocol === "basic" && told.length === 0 ? chosen : [];
+  return hidden === undefined ? lie : `${lie} So ${proposer} cannot find out that ${hidden.value} is chosen.`;
 }
 
 function mustPropose(one: Reported, promises: Promises, { acceptors, neededIn }: Situation): string {
@@ -120,11 +146,12 @@ function gapsOf({ proposer, fromSlot, told }: Promises): string {
 
 const inWords = ["no", "one", "two", "three", "four", "five", "six"];
 
-function free({ proposer, ballot, by }: Promises, { chosen, neededIn }: Situation): string {
+function free({ proposer, ballot, by }: Promises, { chosen, neededIn, isBlank }: Situation): string {
   const forgotten = chosen.findLast((choice) => choice.by.some((who) => by.includes(who)));
   if (forgotten !== undefined) {
     const lost = forgotten.by.filter((who) => by.includes(who));
-    return `${capital(namesOf(lost))} had accepted ${forgotten.value}, and lost it with the disk. So ${proposer} cannot find out that ${forgotten.value} is chosen.`;
+    const how = lost.every(isBlank) ? "lost it with the disk" : "did not report it";
+    return `${capital(namesOf(lost))} had accepted ${forgotten.value}, and ${how}. So ${proposer} cannot find out that ${forgotten.value} is chosen.`;
   }
   const isFree = `${proposer} is free to propose what its client asked for.`;
   if (ballot === 1) return `None of them has accepted a value. So ${isFree}`;

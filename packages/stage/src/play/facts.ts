@@ -27,8 +27,8 @@ export interface Facts {
 export function factsOf(messages: readonly TracedMessage[]): readonly Facts[] {
   /** When each message was first sent. */
   const firstTimes = new Map<string, number>();
-  /** The value that was proposed to each acceptor, and the ballots with a proposal. */
-  const proposed = new Map<string, Shown>();
+  const proposed = new Proposals();
+  /** The ballots with a proposal. */
   const leading = new Set<string>();
   /** When a read reached a proposer, and the heartbeats that went out for it. */
   const reads = new Set<string>();
@@ -42,16 +42,16 @@ export function factsOf(messages: readonly TracedMessage[]): readonly Facts[] {
     if (kind === "Heartbeat" && reads.has(`${from} at ${at}`)) rounds.add(`${from} ${String(round)}`);
     const proposer = kind === "Promised" ? to : from;
     const isForMembers = /^(Prepare|Promised)$/.test(kind) && leading.has(`${proposer} ${String(ballot)}`);
-    const place = `${String(ballot)} ${String(message["slot"])}`;
     if (kind === "Accept" && from.startsWith("proposer")) {
       leading.add(`${from} ${String(ballot)}`);
-      if (message["value"] !== undefined) proposed.set(`${to} ${place}`, message["value"]);
+      proposed.take(message);
     }
-    const value = message["value"] ?? (kind === "Accepted" ? proposed.get(`${from} ${place}`) : undefined);
+    const value = message["value"] ?? (kind === "Accepted" ? proposed.acceptedIn(message) : undefined);
     return {
       list: showList(message),
       isAgain: first < at,
-      isPassedOn: kind === "Request" && !from.startsWith("client"),
+      // A learner also has requests of its own, such as the writes of its executor.
+      isPassedOn: kind === "Request" && !/^(client|learner)/.test(from),
       isForMembers,
       toProposer: to.startsWith("proposer"),
       isForRead: rounds.has(`${kind === "HeartbeatAck" ? to : from} ${String(round)}`),
@@ -60,12 +60,37 @@ export function factsOf(messages: readonly TracedMessage[]): readonly Facts[] {
   });
 }
 
+/** The values that were proposed to each acceptor, because an `Accepted` may name only its slot and ballot. */
+export class Proposals {
+  readonly #values = new Map<string, Set<Shown>>();
+
+  take({ to, ballot, slot, value }: TracedMessage): void {
+    if (value === undefined) return;
+    const place = [to, ballot, slot].join();
+    this.#values.set(place, (this.#values.get(place) ?? new Set()).add(value));
+  }
+
+  /** Undefined unless exactly one value was proposed. */
+  acceptedIn({ from, ballot, slot }: TracedMessage): Shown | undefined {
+    const [value, other] = this.#values.get([from, ballot, slot].join()) ?? [];
+    return other === undefined ? value : undefined;
+  }
+}
+
 /** If these fields are equal, the message is a repetition. */
 const repeated = ["ballot", "slot", "value", "digest", "commands", "votes", "transaction", "fromSlot"] as const;
 
 type Row = Readonly<Record<string, Shown>>;
 
+/** In the trace of a simulated run, a text stands for the rows that are left out. */
 function showList(message: TracedMessage): string {
+  const list = showRows(message);
+  const isShortened = (field: Shown | undefined): boolean =>
+    Array.isArray(field) && typeof field[0] === "object" && typeof field.at(-1) === "string";
+  return list !== "" && Object.values(message).some(isShortened) ? `${list}, among others` : list;
+}
+
+function showRows(message: TracedMessage): string {
   const { kind, add, remove } = message;
   if (kind === "Reconfigure") {
     return listOf([...(add ? [`add node ${String(add)}`] : []), ...(remove ? [`remove node ${String(remove)}`] : [])]);
@@ -81,7 +106,7 @@ function showList(message: TracedMessage): string {
   const members = rowsOf("members");
   if (members.length > 0) return numbersOf(members.map((row) => Number(row["node"])));
   const contents = [...rowsOf("values"), ...rowsOf("commands")].map((row) =>
-    String(row["value"] ?? row["command"] ?? ""),
+    String(row["value"] || row["command"] || "an empty command"),
   );
   return listOf(contents.map((each) => (/^(no-op|checkpoint)$/.test(each) ? `a ${each}` : each)));
 }
@@ -99,6 +124,6 @@ function showVotes(votes: readonly Row[]): string {
 function showAccepted(rows: readonly Row[]): string {
   const [first] = rows;
   if (rows.length === 1 && first !== undefined)
-    return `${String(first["value"])}, accepted in slot ${String(first["slot"])}`;
+    return `${String(first["value"])}, accepted in slot ${String(first["slot"])} in ballot ${String(first["ballot"])}`;
   return `values accepted in slots ${numbersOf(rows.map((row) => Number(row["slot"])))}`;
 }

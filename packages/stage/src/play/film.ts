@@ -19,6 +19,13 @@ import { castVotes, choicesOf, type TimedVote, type Choice } from "./votes.ts";
 export interface Film {
   readonly play: Play;
   readonly title: string;
+  /** The exhibit of the museum whose bug the roles have. */
+  readonly bug: string | undefined;
+  /**
+   * Whether it has only some messages of a simulated run. Then it is not known which of them arrived, what the disks
+   * hold, or what is chosen.
+   */
+  readonly isExcerpt: boolean;
   /** The roles, in the order in which messages flow. */
   readonly cast: readonly string[];
   readonly messages: readonly TracedMessage[];
@@ -96,6 +103,8 @@ export function film(play: Play): Film {
   return {
     play,
     title: scenario.title,
+    bug: undefined,
+    isExcerpt: false,
     cast,
     messages,
     notes,
@@ -122,6 +131,11 @@ export function film(play: Play): Film {
 export function liarsOf(messages: readonly TracedMessage[], lies: ReadonlySet<number>): ReadonlyMap<string, number> {
   const inOrder = [...lies].flatMap((index) => messages[index] ?? []);
   return new Map(inOrder.toReversed().map(({ from, at }) => [from, at]));
+}
+
+/** The roles that have told a lie by the end of a unit of time. */
+export function liarsAt({ messages, lies }: Pick<Film, "messages" | "lies">, unit: number): readonly string[] {
+  return [...liarsOf(messages, lies)].flatMap(([who, since]) => (since <= unit ? [who] : []));
 }
 
 /** The scenario's own summary is true only if the user has made no moves. */

@@ -179,23 +179,13 @@ function operationsOf(messages: readonly TracedMessage[], reading: Reading): rea
 function historyOf(operations: readonly Operation[]): readonly HistoryEvent[] {
   const events = operations.flatMap(({ f, key, value, asked, answered, answer }, index): readonly HistoryEvent[] => {
     const own = { process: index + 1, f, key };
-    const invoked = { ...own, type: "invoke", value, time: asked * perUnit } as const;
+    const invoked = { ...own, type: "invoke", value, time: asked } as const;
     return answered === undefined
       ? [invoked]
-      : [invoked, { ...own, type: "ok", value: answer, time: answered * perUnit } as const];
+      : [invoked, { ...own, type: "ok", value: answer, time: answered } as const];
   });
   const rank = ({ type }: HistoryEvent): number => (type === "invoke" ? 0 : 1);
   return events.sort((one, other) => (one.time ?? 0) - (other.time ?? 0) || rank(one) - rank(other));
-}
-
-/**
- * Histories are in microseconds, and messages about them in milliseconds. One millisecond stands for a unit of the
- * play.
- */
-const perUnit = 1000;
-
-function inUnits(message: string): string {
-  return message.replace(/\(process \d+, ([^)]*) ms\)/g, "($1)");
 }
 
 /** Above this limit, a history stays undecided, because the page must not freeze. */
@@ -235,8 +225,11 @@ function breachIn(operations: readonly Operation[], model: Model): Breach | unde
     const verdict = type === "ok" ? verdictOf(index + 1) : undefined;
     if (verdict?.outcome !== "violation") continue;
     const wrong = operations[Number(process) - 1];
-    const message = (wrong && contradictionOf(wrong, operations)) ?? inUnits(verdict.message);
-    return { at: time / perUnit, message };
+    if (wrong === undefined) continue;
+    const message =
+      contradictionOf(wrong, operations) ??
+      `${wrong.client} was told ${String(wrong.answer)}, which fits no order of the requests`;
+    return { at: time, message };
   }
   return undefined;
 }
@@ -247,7 +240,8 @@ function contradictionOf(wrong: Operation, operations: readonly Operation[]): st
   const before = operations.filter((each) => each !== wrong && (each.answered ?? Infinity) <= answered);
   if (f === "decide") {
     const other = before.find((each) => each.answer !== answer);
-    return other && `${client} was told ${String(answer)} after ${other.client} had been told ${String(other.answer)}`;
+    if (other === undefined) return `${client} was told ${String(answer)}, which no client had asked for`;
+    return `${client} was told ${String(answer)} after ${other.client} had been told ${String(other.answer)}`;
   }
   const done = before.filter((each) => (each.answered ?? Infinity) < asked && each.key === key);
   if (f === "get") {

@@ -33,7 +33,7 @@ const lies: Readonly<Record<string, (truth: unknown) => unknown>> = {
   value: noBytes,
   acceptedValue: noBytes,
   acceptedBallot: () => 0,
-  accepted: () => [],
+  accepted: (truth) => (Array.isArray(truth) ? [] : truth),
   commands: noBytes,
   committed: (truth) => truth !== true,
   digest: (truth) =>

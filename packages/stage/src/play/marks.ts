@@ -1,7 +1,7 @@
 /**
  * Short labels for the state of a role, such as locked, in doubt, committed, or lying.
  */
-import { liarsOf, type Film } from "./film.ts";
+import { liarsAt, type Film } from "./film.ts";
 import type { Seen } from "./spectator.ts";
 import { votesOf } from "./votes.ts";
 
@@ -10,25 +10,30 @@ export interface Mark {
   /** A shorter text for narrow places. */
   readonly short?: string;
   readonly tone: "promise" | "value" | "good" | "warning" | "alarm";
+  /** The accepted value, if the mark is about one. */
+  readonly value?: string;
   /** The state is not on disk yet, so a crash would remove it. */
   readonly isVolatile?: boolean;
 }
 
 /** The marks of a role that has this state; the most important one first. */
 export function marksOf(
-  film: Pick<Film, "play" | "twoFaced" | "moments" | "prologue" | "messages" | "lies">,
+  film: Pick<Film, "play" | "twoFaced" | "moments" | "prologue" | "messages" | "lies" | "breach" | "isExcerpt">,
   who: string,
   seen: Seen,
   unit: number,
 ): readonly Mark[] {
   const lie = film.twoFaced.findLast((each) => each.who === who && each.at <= unit);
-  const isLiar = unit >= (liarsOf(film.messages, film.lies).get(who) ?? Infinity);
+  const isLiar = liarsAt(film, unit).includes(who);
   const told = lie ?? (isLiar ? { text: "told a lie", short: "lied" } : undefined);
   const lies: readonly Mark[] = told === undefined ? [] : [{ text: told.text, short: told.short, tone: "alarm" }];
   if (who.startsWith("participant")) return [...lies, ...ofParticipant(seen)];
   if (!who.startsWith("acceptor")) return lies;
   const { protocol } = film.play;
-  const vote = votesOf(protocol, seen).at(-1);
+  // Once a slot has two values, the votes in other slots would mislead.
+  const breach = film.breach !== undefined && unit >= film.breach.at ? film.breach : undefined;
+  const torn = breach?.slot;
+  const vote = votesOf(protocol, seen).findLast(({ slot }) => torn === undefined || slot === torn);
   // Votes from before the scenario are not part of the play.
   const before = film.prologue > 0 ? film.moments[0]?.get(who) : undefined;
   const old = before && votesOf(protocol, before).at(-1);
@@ -39,7 +44,12 @@ export function marksOf(
   const all = votesOf(protocol, seen).filter(({ ballot }) => ballot === vote.ballot);
   // In Paxos Commit, there is one vote for each participant.
   const accepted = `accepted ${protocol === "commit" ? all.map(({ value }) => value).join(", ") : vote.value}`;
-  if (vote.isDurable) return [...lies, { text: accepted, tone: "value" }];
+  const { slot, value } = vote;
+  const namesSlot = protocol !== "commit" && slot > 0 && (film.isExcerpt || breach !== undefined);
+  const words = namesSlot
+    ? { text: `${accepted} in slot ${slot}`, short: `slot ${slot}: ${value}` }
+    : { text: accepted };
+  if (vote.isDurable) return [...lies, { ...words, value, tone: "value" }];
   return [
     ...lies,
     { text: `${accepted}, not on disk yet`, short: `${vote.value}, not on disk`, tone: "value", isVolatile: true },

@@ -56,7 +56,7 @@ export const byProtocol: Readonly<Partial<Record<string, Sentences>>> = {
   },
   fast: {
     Accepted: [
-      "{from} [!isAgain?<accepts|accept>][isAgain?<tells|tell> {to} once more that <it has|they have> accepted] {value} in slot {slot}, in ballot {ballot}.",
+      "{from} [!isReport?<accepts|accept>][isReport?<tells|tell> {to}][isAgain? once more][isReport? that <it has|they have> accepted] [{value}][!value?a value] in slot {slot}, in ballot {ballot}.",
       "In a fast ballot acceptors may accept different values. One is chosen if a fast quorum accepts the same.",
     ],
     Accept: [

@@ -4,7 +4,7 @@
  */
 import type { TracedMessage } from "../trace/trace.ts";
 import { concludeFrom, type Acceptance, type Promises, type Reported } from "./conclusion.ts";
-import { liarsOf, type Film } from "./film.ts";
+import { liarsAt, type Film } from "./film.ts";
 import type { QuorumSizes } from "./spectator.ts";
 import { concludeVotes } from "./votes-on-transaction.ts";
 import { neededIn, votesOf, type Choice, type Vote } from "./votes.ts";
@@ -22,7 +22,7 @@ export interface Quorums {
 
 type Shown = Pick<
   Film,
-  "play" | "messages" | "moments" | "quorums" | "votes" | "choices" | "prologue" | "lies" | "cast"
+  "play" | "messages" | "moments" | "quorums" | "votes" | "choices" | "prologue" | "lies" | "cast" | "bug"
 >;
 
 /** Returns undefined if the protocol has no votes on values, or if its quorums change. */
@@ -40,6 +40,7 @@ export function quorumsAt(film: Shown, unit: number): Quorums | undefined {
   const chosen = choices.filter(({ at }) => at <= unit);
   const named = (role: string): readonly string[] => cast.filter((who) => who.startsWith(role));
   const participants = named("participant").map((who) => Number(who.split(" ")[1]));
+  const moment = film.moments[Math.min(unit, film.moments.length - 1)];
   const conclusion =
     play.protocol === "commit"
       ? concludeVotes({ promises, chosen, participants })
@@ -49,6 +50,9 @@ export function quorumsAt(film: Shown, unit: number): Quorums | undefined {
           accepted,
           chosen,
           acceptors: named("acceptor"),
+          liars: liarsAt(film, unit),
+          hasBug: film.bug !== undefined,
+          isBlank: (who) => votesOf(play.protocol, moment?.get(who) ?? { disk: [] }).length === 0,
           neededIn: (ballot) => neededIn(ballot, quorums),
         });
   return { promises, accepted, shared, conclusion };
@@ -56,7 +60,7 @@ export function quorumsAt(film: Shown, unit: number): Quorums | undefined {
 
 /** The accepted values in the slot of the last vote: the chosen ones, or else those with votes in the newest ballot. */
 function acceptedAt(film: Shown, unit: number, quorums: QuorumSizes): readonly Acceptance[] {
-  const { play, moments, choices, prologue, votes: cast, messages, lies } = film;
+  const { play, moments, choices, prologue, votes: cast } = film;
   // Votes from before the scenario are not part of the play.
   const before = prologue > 0 ? Math.max(-1, ...cast.filter(({ at }) => at === 0).map(({ slot }) => slot)) : -1;
   const last = cast.findLast(({ at, slot }) => at <= unit && slot > before);
@@ -64,9 +68,9 @@ function acceptedAt(film: Shown, unit: number, quorums: QuorumSizes): readonly A
   // If there are votes in several slots, the one in which a value was just chosen is shown.
   const latest = choices.some(({ at }) => at === last.at) ? choices : cast;
   const slot = Math.max(...latest.filter(({ at }) => at === last.at).map((vote) => vote.slot));
-  const liars = liarsOf(messages, lies);
+  const liars = liarsAt(film, unit);
   const votes = [...(moments[Math.min(unit, moments.length - 1)] ?? [])].flatMap(([who, seen]) =>
-    who.startsWith("acceptor") && unit < (liars.get(who) ?? Infinity)
+    who.startsWith("acceptor") && !liars.includes(who)
       ? votesOf(play.protocol, seen).flatMap((vote) => (vote.slot === slot ? [{ who, ...vote }] : []))
       : [],
   );
@@ -91,7 +95,7 @@ function acceptedAt(film: Shown, unit: number, quorums: QuorumSizes): readonly A
 }
 
 /** The newest ballot with promises, and the promises on which its proposer acts. */
-function promisesAt({ messages }: Shown, unit: number, { phase1 }: QuorumSizes): Promises | undefined {
+function promisesAt({ messages, lies }: Shown, unit: number, { phase1 }: QuorumSizes): Promises | undefined {
   const sent = messages.filter(
     ({ kind, at, lost, to }) => kind === "Promised" && at <= unit && lost === undefined && to.startsWith("proposer"),
   );
@@ -113,6 +117,7 @@ function promisesAt({ messages }: Shown, unit: number, { phase1 }: QuorumSizes):
     proposer,
     ballot,
     by: [...first.keys()].sort(),
+    liars: [...first].flatMap(([who, promise]) => (lies.has(messages.indexOf(promise)) ? [who] : [])),
     needed: phase1,
     fromSlot: Number(inOrder[0]?.["fromSlot"] ?? 0),
     ...reportsIn([...first.values()]),

@@ -15,7 +15,7 @@ export function twoValuesChosen(choices: readonly Choice[], play: Play, prologue
       const where = choice.slot === 0 ? "" : ` in slot ${choice.slot}`;
       const cause = causeOf(play, prologue + choice.at, before);
       const message = `two values are chosen${where}, ${before.value} and then ${choice.value}${cause}`;
-      return { at: choice.at, message };
+      return { at: choice.at, slot: choice.slot, message };
     }
   }
   return undefined;

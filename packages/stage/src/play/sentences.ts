@@ -24,7 +24,10 @@ const service: Sentences = {
     "{from} <lets|let> {to} answer the read once it has run the commands up to slot {slot}.",
     "The leader knows that no other node led when the read came.",
   ],
-  Redirect: ["{from} <sends|send> {to} on to node {leader}.", "Only the leader proposes."],
+  Redirect: [
+    "{from} [leader?<sends|send> {to} on to node {leader}][!leader?<tells|tell> {to} that <it knows|they know> no leader].",
+    "Only the leader proposes.",
+  ],
   NoQuorum: [
     "{from} <tells|tell> {to} that only {reachable} of the {needed} acceptors it needs answer.",
     "Without a quorum nothing can be chosen. The client can try again later.",
@@ -49,7 +52,7 @@ const consensus: Sentences = {
     "Phase 2. If the promises told of accepted values, the proposer must take the one of the highest ballot. Otherwise it is free to choose.",
   ],
   Accepted: [
-    "{from} [!isAgain?<accepts|accept>][isAgain?<tells|tell> {to} once more that <it has|they have> accepted] {value}[ in slot {slot}] in ballot {ballot}.",
+    "{from} [!isReport?<accepts|accept>][isReport?<tells|tell> {to}][isAgain? once more][isReport? that <it has|they have> accepted] [{value}][!value?a value][ in slot {slot}] in ballot {ballot}.",
     "[!isAgain?This is an acceptor's vote. A value is chosen once a quorum has accepted it in the same ballot.][isAgain?The first message may have been lost.]",
   ],
   AcceptedValue: [
@@ -96,7 +99,7 @@ const catchingUp: Sentences = {
     "A node that was away, or has just started, may have missed something.",
   ],
   Chosen: [
-    "{from} <sends|send> {to} what is chosen[!values?: nothing so far].",
+    "{from} <sends|send> {to} what <it regards|they regard> as chosen[!values?: nothing so far].",
     "A chosen value never changes, so that any node that has it may send it.",
   ],
   Trim: [
@@ -269,5 +272,7 @@ export const sentences: Sentences = {
 
 /** The sentence for a message in a protocol; undefined for an unknown message. */
 export function sentenceOf({ kind }: { readonly kind: string }, protocol: string): Sentence | undefined {
+  // The messages of peers have nothing to do with those of the same name in other protocols.
+  if (protocol === "peers") return undefined;
   return byProtocol[protocol]?.[kind] ?? sentences[kind];
 }

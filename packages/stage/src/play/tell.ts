@@ -3,7 +3,7 @@ import type { Shown } from "../trace/show.ts";
 import type { TracedMessage } from "../trace/trace.ts";
 import { factsOf, type Facts } from "./facts.ts";
 import { capital, nameOf, namesOf } from "./names.ts";
-import { sentenceOf } from "./sentences.ts";
+import { sentenceOf, type Sentence } from "./sentences.ts";
 import type { Moment } from "./spectator.ts";
 
 /** Equal messages at the same time, with their sentence. */
@@ -20,6 +20,8 @@ export interface Background {
   readonly moments?: readonly Moment[];
   /** The indices of lying messages. */
   readonly lies?: ReadonlySet<number>;
+  readonly bug?: string | undefined;
+  readonly isExcerpt?: boolean;
 }
 
 /**
@@ -28,7 +30,7 @@ export interface Background {
 export function tell(
   messages: readonly TracedMessage[],
   protocol = "",
-  { moments = [], lies = new Set<number>() }: Background = {},
+  { moments = [], lies = new Set<number>(), bug, isExcerpt = false }: Background = {},
 ): ReadonlyMap<number, readonly Told[]> {
   const facts = factsOf(messages);
   const times = new Map<number, Map<string, Group>>();
@@ -36,9 +38,16 @@ export function tell(
     const known = facts[index];
     if (known === undefined) continue;
     const { at, from, kind } = message;
-    const [deed, reason] = sentenceOf(message, protocol) ?? ["{from} <sends|send> {to} {kind}.", ""];
-    const fields = { ...message, ...known, isNothing: message["found"] === false && message["busy"] !== true };
     const isLie = lies.has(index);
+    const fields = {
+      ...{ ...message, ...known },
+      isNothing: message["found"] === false && message["busy"] !== true,
+      isReport: isLie || known.isAgain,
+    };
+    const sentence = sentenceOf(message, protocol);
+    const [deed, why] = sentence !== undefined && canFill(sentence[0], fields) ? sentence : plain;
+    // A reason says why correct roles send the message, in a situation that the play shows.
+    const reason = isLie || isExcerpt || bug !== undefined ? "" : why;
     // The requests of different clients are not joined.
     const who = from.startsWith("client") ? from : from.split(" ")[0];
     const key = JSON.stringify([
@@ -59,6 +68,15 @@ export function tell(
       [...alike.values()].map((group) => toldOf(group, messages, protocol, moments)),
     ]),
   );
+}
+
+/** For a message of which only the kind is known. */
+const plain: Sentence = ["{from} <sends|send> {kind} to {to}.", ""];
+
+/** Whether the message has all fields that the sentence cannot leave out. */
+function canFill(template: string, fields: Readonly<Record<string, Shown | undefined>>): boolean {
+  const needed = template.replace(/\[[^\]]*\]/g, "").matchAll(/\{(\w+)\}/g);
+  return [...needed].every(([, name = ""]) => fields[name] !== undefined && fields[name] !== "");
 }
 
 interface Group {
@@ -86,7 +104,7 @@ function toldOf(
   const senders = [...new Set(group.map(({ from }) => from))];
   const names = { from: namesOf(senders), to: receiversOf(group) };
   const said = capital(fill(deed, { ...fields, ...names }, senders.length));
-  const lie = !isLie ? [] : [kind === "Accept" ? "The others are told another value." : "That is a lie."];
+  const lie = !isLie ? [] : [lieIn(fields, all)];
   const wereUp = (name: string): boolean =>
     [...(moments[fields.at] ?? [])].some(([who, { state }]) => nameOf(protocol, who) === name && state !== "down");
   return {
@@ -95,6 +113,13 @@ function toldOf(
     reason: fill(reason, { ...fields, ...names }, senders.length),
     messages: indices,
   };
+}
+
+function lieIn({ at, from, kind, slot, value }: TracedMessage, all: readonly TracedMessage[]): string {
+  if (kind === "Promised") return "What it says about its votes is a lie.";
+  const isOther = (other: TracedMessage): boolean =>
+    other.at === at && other.from === from && other.kind === kind && other["slot"] === slot && other["value"] !== value;
+  return kind === "Accept" && all.some(isOther) ? "The others are told another value." : "That is a lie.";
 }
 
 /** Names the receivers, or says `each other` if they are also the senders. */

@@ -12,7 +12,7 @@ export interface TwoFaced {
 }
 
 /** Fields that identify a value. */
-const valueFields = ["value", "acceptedValue", "digest", "committed"] as const;
+const valueFields = ["value", "digest", "committed"] as const;
 
 /** Finds messages of one role with the same kind, ballot and slot, but different values. */
 export function twoFacedIn(messages: readonly TracedMessage[]): readonly TwoFaced[] {
@@ -21,8 +21,7 @@ export function twoFacedIn(messages: readonly TracedMessage[]): readonly TwoFace
   for (const message of messages) {
     const { at, from, to, kind, ballot = 0, slot = 0, transaction = 0 } = message;
     const field = valueFields.find((name) => message[name] !== undefined);
-    // Clients may send different requests. An acceptor may report different votes to different proposers, because it
-    // may have voted in between.
+    // Clients may send different requests.
     if (field === undefined || from.startsWith("client") || to.startsWith("client") || !(Number(ballot) > 0)) continue;
     const key = [from, kind, ballot, slot, transaction].join(" ");
     const values = valuesByStatement.get(key) ?? new Map<string, Set<string>>();

@@ -1,8 +1,8 @@
 /** Describes the state of the play at a moment in one line. */
-import type { Film } from "./film.ts";
+import { liarsAt, type Film } from "./film.ts";
 import type { Operation } from "./history.ts";
 import { endsOf } from "./rules.ts";
-import type { Moment } from "./spectator.ts";
+import type { Moment, Seen } from "./spectator.ts";
 import { capital, namesOf } from "./names.ts";
 
 export interface Verdict {
@@ -15,8 +15,7 @@ export function verdictAt(film: Film, unit: number): Verdict {
   const { breach, moments, steps } = film;
   if (breach !== undefined && unit >= breach.at) return { tone: "bad", text: `${capital(breach.message)}.` };
   const isOver = unit >= (steps.at(-1) ?? 0);
-  // The film of a seed has only the last messages, and neither operations nor choices.
-  if (film.play.scenario.startsWith("seed-")) {
+  if (film.isExcerpt) {
     const hasPassed = isOver && breach === undefined;
     return hasPassed
       ? { tone: "good", text: "No rule is broken." }
@@ -30,10 +29,14 @@ export function verdictAt(film: Film, unit: number): Verdict {
   return film.play.protocol === "basic" ? ofDecree(film, until, isOver) : ofRequests(film, until, isOver);
 }
 
-function ofDecree({ choices, operations }: Film, unit: number, isOver: boolean): Verdict {
+function ofDecree(film: Film, unit: number, isOver: boolean): Verdict {
+  const { choices, operations } = film;
   const choice = choices.findLast(({ at }) => at <= unit);
   if (choice === undefined) {
-    return { tone: isOver ? "bad" : "open", text: isOver ? "No value was chosen." : "No value is chosen yet." };
+    const by = liarsAt(film, unit).some((who) => who.startsWith("acceptor")) ? " by honest acceptors" : "";
+    return isOver
+      ? { tone: "bad", text: `No value was chosen${by}.` }
+      : { tone: "open", text: `No value is chosen${by} yet.` };
   }
   const told = new Set(operations.flatMap(({ client, answered = Infinity }) => (answered <= unit ? [client] : [])));
   const knowledge =
@@ -108,11 +111,11 @@ function ofTransaction(film: Film, unit: number, isOver: boolean): Verdict {
   const all = [...moment].filter(([who]) => who.startsWith("participant"));
   // A participant that is down does not delay the others. It learns the outcome after its restart.
   const participants = all.filter(([, { state }]) => state !== "down");
-  const inDoubt = participants.filter(([, { status }]) => Number(status.inDoubt) > 0).map(([who]) => who);
+  const inDoubt = inDoubtAt(moment);
   const [end] = [...endsOf(moment).values()].slice(-1);
   if (inDoubt.length > 0) {
     const is = inDoubt.length === 1 ? "is in doubt and keeps its" : "are in doubt and keep their";
-    const isStuck = isBlocked(film, moment, inDoubt.length === participants.length);
+    const isStuck = isBlocked(film, unit);
     const rest = isStuck ? ": the transaction is blocked" : "";
     return { tone: isStuck || isOver ? "bad" : "open", text: `${capital(namesOf(inDoubt))} ${is} keys locked${rest}.` };
   }
@@ -125,13 +128,32 @@ function ofTransaction(film: Film, unit: number, isOver: boolean): Verdict {
   return { tone: isEverywhere ? "good" : "open", text: `The transaction is committed at ${where}.` };
 }
 
+function runningAt(moment: Moment, role: string): readonly (readonly [string, Seen])[] {
+  return [...moment].filter(([who, { state }]) => who.startsWith(role) && state !== "down");
+}
+
+function inDoubtAt(moment: Moment): readonly string[] {
+  return runningAt(moment, "participant").flatMap(([who, { status }]) => (Number(status.inDoubt) > 0 ? [who] : []));
+}
+
+/** Whether the participants stay in doubt until a missing role returns. A decision may be on its way already. */
+function isBlocked(film: Film, unit: number): boolean {
+  const [now, ...later] = film.moments.slice(Math.min(unit, film.moments.length - 1));
+  if (now === undefined || !lacksRoles(film, now)) return false;
+  const waiting = inDoubtAt(now);
+  for (const moment of later) {
+    if ([...moment].some(([who, { state }]) => state !== "down" && now.get(who)?.state === "down")) return true;
+    if (waiting.some((who) => moment.get(who)?.state === "up" && !inDoubtAt(moment).includes(who))) return false;
+  }
+  return true;
+}
+
 /**
- * Whether no running node can end the transaction. In two-phase commit, a participant can end it if it knows the
+ * Whether the running roles cannot decide. In two-phase commit, a participant can end the transaction if it knows the
  * decision or has not voted. In three-phase commit, the participants can end it without the coordinator.
  */
-function isBlocked({ play, quorums }: Film, moment: Moment, areAllInDoubt: boolean): boolean {
-  const up = (role: string): number =>
-    [...moment].filter(([who, { state }]) => who.startsWith(role) && state !== "down").length;
-  if (play.protocol === "two-phase") return up("coordinator") === 0 && areAllInDoubt;
+function lacksRoles({ play, quorums }: Film, moment: Moment): boolean {
+  const up = (role: string): number => runningAt(moment, role).length;
+  if (play.protocol === "two-phase") return up("coordinator") === 0 && inDoubtAt(moment).length === up("participant");
   return play.protocol === "commit" && (up("proposer") === 0 || up("acceptor") < (quorums?.phase2 ?? 0));
 }

@@ -45,8 +45,13 @@ export function showFields(
   showBytesOf: ShowBytes = showPlain,
 ): Readonly<Record<string, Shown>> {
   const fields = Object.entries<unknown>({ ...message }).filter(([name]) => name !== "kind");
+  // Without a vote, the accepted value of a promise is empty, too, but it is no no-op.
+  const hasVote = "acceptedBallot" in message && message.acceptedBallot !== 0;
   return Object.fromEntries(
-    fields.map(([name, field]) => [name === "from" ? "fromSlot" : name, show(name, field, showBytesOf)]),
+    fields.map(([name, field]) => [
+      name === "from" ? "fromSlot" : name,
+      show(name === "acceptedValue" && hasVote ? "value" : name, field, showBytesOf),
+    ]),
   );
 }
 

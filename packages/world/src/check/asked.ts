@@ -3,7 +3,7 @@ import type { Change, Value } from "@synod/protocol";
 import { crc32c, DecodeError } from "@synod/wire";
 import type { Values } from "./consensus.ts";
 import { readEntries, showEntry, showValue } from "./entries.ts";
-import { sameValue } from "./values.ts";
+import { digestOf, sameValue } from "./values.ts";
 import { isMade, isMembershipValue, readMembers } from "./members.ts";
 
 /** For protocols that propose each value exactly as the client sent it. */
@@ -20,11 +20,16 @@ export class AskedValues implements Values {
   }
 
   show(value: Value): string {
-    return value.length === 0 ? "a no-op" : `"${String.fromCharCode(...value.subarray(0, 40))}"`;
+    return value.length === 0 ? "a no-op" : `${digestOf(value)} (${this.describe(value)})`;
   }
 
   unasked(value: Value): string | undefined {
-    return value.length === 0 || this.wasAsked(value) ? undefined : this.show(value);
+    return value.length === 0 || this.wasAsked(value) ? undefined : this.describe(value);
+  }
+
+  /** The content of a value. Two different values may have the same description. */
+  protected describe(value: Value): string {
+    return `"${String.fromCharCode(...value.subarray(0, 40))}"`;
   }
 
   protected wasAsked(value: Uint8Array): boolean {
@@ -42,7 +47,7 @@ export class AskedRequests extends AskedValues {
       this.#changes.push(change);
   }
 
-  override show(value: Value): string {
+  protected override describe(value: Value): string {
     return showValue(value);
   }
 

@@ -310,7 +310,10 @@ export class ConsensusChecker {
         ? this.#unsafe(slot, ballot, value)
         : mayPropose((set) => electorate.isPhase1Quorum(set), votes, promised, ballot, value);
     if (wrong === undefined) return;
-    const why = wrong === "no quorum" ? "no phase 1 quorum has promised it" : this.#showVotes(slot);
+    const why =
+      wrong === "no quorum"
+        ? `no phase 1 quorum of acceptors ${electorate.show()} has promised it`
+        : this.#showVotes(slot);
     this.#report("p2c", `ballot ${ballot} ${what} for slot ${slot}: ${why}`);
   }
 
@@ -367,8 +370,8 @@ export class ConsensusChecker {
     const nodes = [...this.#acceptors.keys()].sort((one, other) => one - other);
     const votes = [...this.#instance(slot).votes].flatMap(([ballot, each]) =>
       each.map(({ value, acceptors }) => {
-        const holders = nodes.filter((node) => hasAcceptor(acceptors, node)).join(", ");
-        return `${this.#values.show(value)} in ballot ${ballot} at ${holders}`;
+        const holders = nodes.filter((node) => hasAcceptor(acceptors, node));
+        return `${this.#values.show(value)} in ballot ${ballot} at node${holders.length === 1 ? "" : "s"} ${holders.join(", ")}`;
       }),
     );
     return `the acceptors hold ${votes.join("; ")}`;

@@ -136,7 +136,10 @@ export class Executions {
     if (seen === undefined || read.kind !== "read") return;
     const { number } = seen;
     if (number === undefined)
-      return this.#report("executors", `node ${node} answers a query from writes that are not chosen`);
+      return this.#report(
+        "executors",
+        `node ${node} answers a query from writes that have not taken effect in the chosen log`,
+      );
     const replies = repliesOf(reader);
     for (const [index, bytes] of (this.#reads.get(`${client} ${read.sequence}`) ?? []).entries()) {
       this.#gave(number, { bytes, reply: replies[index] });

@@ -8,6 +8,8 @@ import type { Violation } from "../base/violation.ts";
 export interface Concern {
   /** For example, `about slot 13 and ballot 9`. */
   readonly words: string;
+  /** The slots that the violation names. */
+  readonly slots: readonly number[];
   readonly includes: (message: TracedMessage) => boolean;
 }
 
@@ -16,26 +18,30 @@ export function concernOf({ message, during }: Violation): Concern | undefined {
   if (during !== undefined) {
     const { from, until } = during;
     const includes = (each: TracedMessage): boolean => !isChatter(each) && each.at >= from && each.at <= until;
-    return { words: "while that operation lasted", includes };
+    return { words: "while that operation lasted", slots: [], includes };
   }
   const [transaction] = numbersAfter("transaction", message);
   if (transaction !== undefined) {
-    return { words: `about transaction ${transaction}`, includes: (each) => each["transaction"] === transaction };
+    return {
+      words: `about transaction ${transaction}`,
+      slots: [],
+      includes: (each) => each["transaction"] === transaction,
+    };
   }
-  const [slot] = numbersAfter("slot", message);
+  const slots = numbersAfter("slot", message);
   const ballots = numbersAfter("ballot", message);
-  if (slot === undefined && ballots.length === 0) return undefined;
+  if (slots.length === 0 && ballots.length === 0) return undefined;
   const named = [
-    ...(slot === undefined ? [] : [`slot ${slot}`]),
+    ...(slots.length === 0 ? [] : [`${slots.length === 1 ? "slot" : "slots"} ${slots.join(" and ")}`]),
     ...(ballots.length === 0 ? [] : [`${ballots.length === 1 ? "ballot" : "ballots"} ${ballots.join(" and ")}`]),
   ];
   const includes = (each: TracedMessage): boolean => {
     if (isChatter(each)) return false;
     const own = each["slot"];
-    if (own !== undefined && slot !== undefined) return own === slot;
-    return ballots.some((ballot) => each["ballot"] === ballot) || (slot !== undefined && reports(each, slot));
+    if (own !== undefined && slots.length > 0) return slots.some((slot) => own === slot);
+    return ballots.some((ballot) => each["ballot"] === ballot) || slots.some((slot) => reports(each, slot));
   };
-  return { words: `about ${named.join(" and ")}`, includes };
+  return { words: `about ${named.join(" and ")}`, slots, includes };
 }
 
 /** The numbers after a word or its plural, each once. */
@@ -49,10 +55,10 @@ function reports(message: TracedMessage, slot: number): boolean {
   return Object.values(message).some((field) => isRows(field) && field.some((row) => slotOf(row) === slot));
 }
 
-function isRows(field: Shown | undefined): field is readonly Shown[] {
+export function isRows(field: Shown | undefined): field is readonly Shown[] {
   return Array.isArray(field);
 }
 
-function slotOf(row: Shown): Shown | undefined {
+export function slotOf(row: Shown): Shown | undefined {
   return typeof row === "object" && "slot" in row ? row["slot"] : undefined;
 }

@@ -41,9 +41,14 @@ export class Ending {
     this.#concern = violation && !this.#isStandstill ? concernOf(violation) : undefined;
   }
 
+  /** The slots that the violation names. */
+  get slots(): readonly number[] {
+    return this.#concern?.slots ?? [];
+  }
+
   /** The options of a run that pass its events to this object. */
   get options(): Required<Pick<RunOptions, "sent" | "lived">> {
-    return { ...watchMessages(this.take), lived: this.lived };
+    return { ...watchMessages(this.take, this.slots), lived: this.lived };
   }
 
   readonly take = (message: TracedMessage): void => {
@@ -66,12 +71,13 @@ export class Ending {
     return `the messages ${this.#concern?.words ?? ""}`;
   }
 
-  trace(run: Run): Trace {
+  /** @param nameOf what the notes call a fault */
+  trace(run: Run, nameOf = nameWithNodes): Trace {
     const { messages, left } = this.#shown();
     const since = messages[0]?.at ?? 0;
     const until = run.violation?.at ?? Infinity;
     const lanes = new Set(messages.flatMap(({ from, to }) => [nodeOf(from), nodeOf(to)]));
-    const faults = run.schedule.flatMap(notesOf);
+    const faults = run.schedule.flatMap((fault) => notesOf(fault, nameOf(fault)));
     const lives = notesOfLives(this.#lives.filter(({ who }) => lanes.has(nodeOf(who))));
     const notes = [...faults, ...lives].filter(({ at }) => at >= since && at <= until);
     return {
@@ -96,7 +102,7 @@ export class Ending {
     if (about.length <= this.#most) return { messages: about, left: [] };
     const [head, tail] = [about.slice(0, half), about.slice(half - this.#most)];
     const at = tail[0]?.at ?? 0;
-    return { messages: [...head, ...tail], left: [{ at, text: `${about.length - this.#most} more of them` }] };
+    return { messages: [...head, ...tail], left: [{ at, text: `${about.length - this.#most} messages are left out` }] };
   }
 
   /** The index of the message that comes this many messages before the last start or end of a process. */
@@ -127,10 +133,13 @@ function notesOfLives(lives: readonly Life[]): readonly Note[] {
   });
 }
 
-function notesOf({ name, nodes, at: drawn, trigger, began, microseconds, lasting }: Fault): readonly Note[] {
+function nameWithNodes({ name, nodes }: Fault): string {
+  return nodes.length === 0 ? name : `${name} of ${nodes.join(" ")}`;
+}
+
+function notesOf({ at: drawn, trigger, began, microseconds, lasting }: Fault, what: string): readonly Note[] {
   if (trigger !== undefined && began === undefined) return [];
   const at = began ?? drawn;
-  const what = nodes.length === 0 ? name : `${name} of ${nodes.join(" ")}`;
   if (lasting === true) return [{ at, text: `${what} begins, and stays` }];
   if (microseconds === 0) return [{ at, text: what }];
   return [

@@ -2,9 +2,10 @@
  * Describes a run for people: its faults as a table, and its messages as data.
  */
 import { showAddress, type Address } from "@synod/protocol";
-import { crc32c } from "@synod/wire";
 import { showFields, type Shown, type TracedMessage } from "@synod/stage/internal";
 import { microsecondsPerSecond } from "../base/clock.ts";
+import { digestOf } from "../check/values.ts";
+import { isRows, slotOf } from "./concern.ts";
 import type { Fault } from "../faults/fault.ts";
 import type { RunOptions } from "../run/options.ts";
 
@@ -13,15 +14,26 @@ const mostRows = 3;
 
 /**
  * The options of a run that pass each message to `take` when a role or a client sends it. Times are in microseconds.
+ *
+ * @param slots of a message about several slots, only the rows of these are shown; the first rows if there are none
  */
-export function watchMessages(take: (message: TracedMessage) => void): Required<Pick<RunOptions, "sent">> {
+export function watchMessages(
+  take: (message: TracedMessage) => void,
+  slots: readonly number[] = [],
+): Required<Pick<RunOptions, "sent">> {
   return {
-    sent: (at, from, to, message) => take(traced(at, from, to, message)),
+    sent: (at, from, to, message) => take(traced(at, from, to, message, slots)),
   };
 }
 
-function traced(at: number, from: Address, to: Address, message: { readonly kind: string }): TracedMessage {
-  const fields = Object.entries(showFields(message, showDigest)).map(([name, field]) => [name, shorten(field)]);
+function traced(
+  at: number,
+  from: Address,
+  to: Address,
+  message: { readonly kind: string },
+  slots: readonly number[],
+): TracedMessage {
+  const fields = Object.entries(showFields(message, showDigest)).map(([name, field]) => [name, shorten(field, slots)]);
   return {
     ...Object.fromEntries(fields),
     at,
@@ -34,16 +46,14 @@ function traced(at: number, from: Address, to: Address, message: { readonly kind
 /** Values are long, but the reader only needs to distinguish them. So a digest and the length are shown. */
 function showDigest(name: string, bytes: Uint8Array): string {
   if (bytes.length === 0) return name === "value" ? "no-op" : "";
-  return `${crc32c(bytes).toString(16).padStart(8, "0")}/${bytes.length}`;
+  return digestOf(bytes);
 }
 
-function shorten(field: Shown): Shown {
-  if (!isRows(field) || field.length <= mostRows) return field;
-  return [...field.slice(0, mostRows), `and ${field.length - mostRows} more`];
-}
-
-function isRows(field: Shown): field is readonly Shown[] {
-  return Array.isArray(field);
+function shorten(field: Shown, slots: readonly number[]): Shown {
+  if (!isRows(field)) return field;
+  const wanted = field.filter((row) => slots.some((slot) => slotOf(row) === slot));
+  const rows = wanted.length > 0 ? wanted : field.slice(0, mostRows);
+  return rows.length === field.length ? field : [...rows, `and ${field.length - rows.length} more`];
 }
 
 /** One line for each fault: its index, its beginning and duration in seconds, its name and nodes. */

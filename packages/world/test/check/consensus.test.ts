@@ -117,7 +117,11 @@ describe("P2c", () => {
     stage.promise(2, 3);
     stage.checker.proposes(2, 1, b);
     expect(stage.reports).toEqual([
-      { checker: "p2c", message: 'ballot 2 proposes "b" for slot 1: the acceptors hold "a" in ballot 1 at 1, 2' },
+      {
+        checker: "p2c",
+        message:
+          'ballot 2 proposes d280b0c4/1 ("b") for slot 1: the acceptors hold c1d04330/1 ("a") in ballot 1 at nodes 1, 2',
+      },
     ]);
   });
 

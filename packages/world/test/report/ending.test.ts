@@ -35,7 +35,7 @@ test("of many messages, the first and last ones are shown, with the number of th
   for (let at = 1; at <= 50; at++) ending.take(message(at, "Accept", { ballot: 5, slot: 13 }));
   const { messages, notes } = ending.trace({ ...runWith(p2c), schedule: [] });
   expect(messages.map(({ at }) => at)).toEqual([1, 2, 49, 50]);
-  expect(notes).toEqual([{ at: 49, text: "46 more of them" }]);
+  expect(notes).toEqual([{ at: 49, text: "46 messages are left out" }]);
 });
 
 test("a violation by an operation shows the messages during that operation", () => {

@@ -77,7 +77,7 @@ function castOf(setting: Setting, parts: ByzantineParts): ByzantineCast {
   const { randomness, report, reached, machine } = setting;
   const sound = drawConfiguration(randomness, setting.nodes, setting.workload === undefined);
   const configuration = parts.configuration(sound);
-  const { nodes, quorums } = sound;
+  const { nodes, quorums } = configuration;
   const liars = new Liars({
     nodes: drawLiars(randomness.stream("liars"), { nodes, faults: quorums.faults }, setting.liars, parts.liars),
     layout: byzantine.layout,

@@ -67,7 +67,7 @@ function castOf(setting: Setting, parts: PaxosCommitParts): Cast<Message, Entry,
       reached,
       report,
       nodes: draw.nodes.length,
-      quorums: sound.quorums,
+      quorums: configuration.quorums,
     }),
     newRole(role, node, { random }) {
       switch (role) {

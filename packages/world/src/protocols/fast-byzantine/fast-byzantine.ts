@@ -75,7 +75,7 @@ function castOf(setting: Setting, parts: FastByzantineParts): FastByzantineCast 
   const { randomness, report, reached, machine } = setting;
   const sound = drawConfiguration(randomness, setting.nodes, setting.workload === undefined);
   const configuration = parts.configuration(sound);
-  const { nodes, quorums, limits } = sound;
+  const { nodes, quorums, limits } = configuration;
   const liars = new Liars({
     nodes: drawLiars(randomness.stream("liars"), { nodes, faults: quorums.faults }, setting.liars, parts.liars),
     layout: fastByzantine.layout,

@@ -69,7 +69,7 @@ function castOf(setting: Setting, parts: FastParts): FastCast {
   const { randomness, report, reached, machine } = setting;
   const sound = drawConfiguration(randomness, setting.nodes, setting.workload === undefined);
   const configuration = parts.configuration(sound);
-  const { nodes, quorums, limits } = sound;
+  const { nodes, quorums, limits } = configuration;
   const spareNodes = nodes.length - Math.max(quorums.phase1, quorums.phase2);
   const checkers = new ReplicaCheckers({
     newConsensus: (to, asked) => new ConsensusChecker(quorums, to, asked, fastBallots(quorums)),

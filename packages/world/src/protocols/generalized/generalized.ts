@@ -62,7 +62,7 @@ function castOf(setting: Setting, parts: GeneralizedParts): GeneralizedCast {
   const { randomness, report, reached, machine = newKeyValueMachine } = setting;
   const sound = drawConfiguration(randomness, setting.nodes, setting.workload === undefined);
   const configuration = parts.configuration(sound);
-  const { nodes, quorums } = sound;
+  const { nodes, quorums } = configuration;
   const mayBeLost = nodes.length - Math.max(quorums.phase1, quorums.phase2);
   const interference = newInterference(machine());
   const toldInterference = parts.interference(interference);

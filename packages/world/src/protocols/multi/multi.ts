@@ -114,10 +114,10 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   const { randomness, report, reached, machine } = setting;
   const sound = drawConfiguration(randomness, setting);
   const configuration = parts.configuration(sound);
-  const { nodes, quorums } = sound;
+  const { nodes, quorums } = configuration;
   const { membersChange } = setting;
   const { lease, learning, isThrifty = false } = configuration;
-  const checkers = new MultiCheckers({ ...sound, lease, learning, isThrifty }, setting);
+  const checkers = new MultiCheckers({ ...sound, quorums, lease, learning, isThrifty }, setting);
   parts.checkedBy(checkers);
   const laterNodes = membersChange ? nodesAfter(nodes) : [];
   const allNodes = [...nodes, ...laterNodes];
