@@ -1,6 +1,6 @@
 import { FinalError } from "@synod/client";
-import type { Locator, Page } from "playwright-core";
-import { afterAll, afterEach, beforeEach, expect, test, vi } from "vitest";
+import type { Locator } from "playwright-core";
+import { afterAll, afterEach, expect, test, vi } from "vitest";
 import { openShop } from "./shop.ts";
 
 /** The provider refuses each of these paths once. */
@@ -16,17 +16,25 @@ const shop = await openShop((path) => {
 await shop.post("/order/ada/12");
 const { cluster } = shop;
 const store = cluster.client();
-const page: Page = await shop.browser.newPage();
 const errors: string[] = [];
-page.setDefaultTimeout(60_000);
-page.on("pageerror", ({ message }) => errors.push(message));
-page.on("console", (message) => /Content Security|Trusted/.test(message.text()) && errors.push(message.text()));
-await page.goto(shop.link);
 
-const open = (address: string, link = shop.link) => page.goto(link.replace(/#.*/, `#${address}`));
-const follow = (name: string) => page.getByRole("link", { name, exact: true }).first().click();
-const press = (name: string) => page.getByRole("button", { name, exact: true }).click();
-const see = (text: string | RegExp) => page.getByText(text).first().waitFor();
+/** Each test has a page of its own, because they mostly wait, and do that at the same time. */
+async function visit(link = shop.link, width = 1100) {
+  const page = await shop.browser.newPage({ viewport: { width, height: 700 } });
+  page.setDefaultTimeout(60_000);
+  page.on("pageerror", ({ message }) => errors.push(message));
+  page.on("console", (message) => /Content Security|Trusted/.test(message.text()) && errors.push(message.text()));
+  await page.goto(link);
+  return {
+    page,
+    open: (address: string) => page.goto(link.replace(/#.*/, `#${address}`)),
+    follow: (name: string) => page.getByRole("link", { name, exact: true }).first().click(),
+    press: (name: string) => page.getByRole("button", { name, exact: true }).click(),
+    see: (text: string | RegExp) => page.getByText(text).first().waitFor(),
+    [Symbol.asyncDispose]: () => page.close(),
+  };
+}
+
 const until = (check: () => Promise<unknown>) => vi.waitUntil(check, { timeout: 60_000 });
 const hasFocus = (element: Locator) => element.evaluate((each) => each.matches(":focus"));
 
@@ -34,21 +42,24 @@ async function tabTo(element: Locator): Promise<void> {
   await element.waitFor();
   for (let presses = 0; !(await hasFocus(element)); presses++) {
     expect(presses).toBeLessThan(40);
-    await page.keyboard.press("Tab");
+    await element.page().keyboard.press("Tab");
   }
 }
 
-beforeEach(() => page.setViewportSize({ width: 1100, height: 700 }));
 afterEach(() => expect(errors.splice(0)).toEqual([]));
 afterAll(() => shop.close());
 
-test("the link leads to the nodes and the doctor's findings, and its token leaves the address", async () => {
+test.concurrent("the link leads to the nodes and the doctor's findings, and its token leaves the address", async () => {
+  await using visited = await visit();
+  const { page, see } = visited;
   await page.getByRole("heading", { name: "Node 1 leader" }).waitFor();
   await see("the cluster has no continuous backup");
   expect(page.url()).toMatch(/\/#nodes$/);
 });
 
-test("with only the console, one can find why an order of the shop is stuck, and get it going", async () => {
+test.concurrent("with only the console, one can find why an order of the shop is stuck, and get it going", async () => {
+  await using visited = await visit();
+  const { page, follow, press, see } = visited;
   await follow("Workflows");
   await follow("checkout");
   await follow("ada");
@@ -76,9 +87,10 @@ test("with only the console, one can find why an order of the shop is stuck, and
   await see('"12"');
 });
 
-test("a run is cancelled by keyboard, and only after the confirmation", async () => {
+test.concurrent("a run is cancelled by keyboard, and only after the confirmation", async () => {
+  await using visited = await visit();
+  const { page, see } = visited;
   await shop.post("/order/bob/13");
-  await open("nodes");
   for (const name of ["Workflows", "checkout", "bob"]) {
     await tabTo(page.getByRole("link", { name, exact: true }));
     await page.keyboard.press("Enter");
@@ -102,7 +114,9 @@ test("a run is cancelled by keyboard, and only after the confirmation", async ()
   expect(await shop.post("/status/bob")).toBe("cancelled");
 });
 
-test("keys come in pages with addresses, and updates move neither the focus nor the page", async () => {
+test.concurrent("keys come in pages with addresses, and updates move neither the focus nor the page", async () => {
+  await using visited = await visit();
+  const { page, open, follow, press, see } = visited;
   await Promise.all(Array.from({ length: 60 }, (_, index) => store.put(`city/${100 + index}`, "old")));
   await open("keys");
   await page.getByLabel("Prefix").fill("city/");
@@ -126,7 +140,9 @@ test("keys come in pages with addresses, and updates move neither the focus nor 
   expect(await page.locator("tbody tr").count()).toBe(11);
 });
 
-test("runs come in pages, beginning with the newest", async () => {
+test.concurrent("runs come in pages, beginning with the newest", async () => {
+  await using visited = await visit();
+  const { page, open, follow } = visited;
   const idle = cluster.workflow("idle");
   await Promise.all(Array.from({ length: 120 }, (_, index) => idle.start(0, { id: String(index) })));
   await open("runs?workflow=idle");
@@ -139,7 +155,9 @@ test("runs come in pages, beginning with the newest", async () => {
   expect(listed).toEqual(Array.from({ length: 120 }, (_, index) => String(119 - index)));
 });
 
-test("hostile text stays text, and fits a phone", async () => {
+test.concurrent("hostile text stays text, and fits a phone", async () => {
+  await using visited = await visit(shop.link, 360);
+  const { page, press, see } = visited;
   const text = `<img src=x onerror=alert(1)>"'&#?%/${"w".repeat(50)}`;
   const fail = (): never => {
     throw new FinalError(text);
@@ -155,7 +173,6 @@ test("hostile text stays text, and fits a phone", async () => {
   await until(async () => (await queue.counts()).dead === 1);
   await worker.close();
 
-  await page.setViewportSize({ width: 360, height: 700 });
   const check = async (): Promise<void> => {
     await page.locator(".live").getByText("<img src=x").first().waitFor();
     expect(await page.locator("img").count()).toBe(0);
@@ -178,13 +195,14 @@ test("hostile text stays text, and fits a phone", async () => {
   expect(await queue.counts()).toMatchObject({ waiting: 1, dead: 0 });
 });
 
-test("shows nothing without its token, and offers no actions with read-only credentials", async () => {
+test.concurrent("shows nothing without its token, and offers no actions with read-only credentials", async () => {
+  await using visited = await visit(shop.readerLink.replace(/#.*/, "#workflows"));
+  const { page, open, see } = visited;
   await shop.post("/order/eve/14");
-  await open("workflows", shop.readerLink);
   await see("This page needs its link");
   await page.goto(shop.readerLink);
   await see("read-only");
-  await open("run?workflow=checkout&id=eve", shop.readerLink);
+  await open("run?workflow=checkout&id=eve");
   await see("Waits for this signal");
   expect(await page.getByRole("button").count()).toBe(0);
 
@@ -195,6 +213,8 @@ test("shows nothing without its token, and offers no actions with read-only cred
 });
 
 test("says when the cluster does not answer, until it does again", async () => {
+  await using visited = await visit();
+  const { page, open, see } = visited;
   await open("workflows");
   await see("checkout");
   shop.instance.kill("SIGSTOP");
