@@ -78,7 +78,7 @@ test("a broken run is taken along: by its address, into a terminal, and as a tes
   await press(/^acceptor 2/);
   await press("Make it lie");
   await page.keyboard.press("End");
-  expect(await now.verdict()).toContain("two values");
+  expect(await now.verdict()).toContain("acceptor 2 lied");
   const broken = await hash();
   const download = page.waitForEvent("download");
   await press("As a test");
