@@ -133,9 +133,14 @@ const prepared = computed(() => {
 
 const exhibit = computed(() => (board.recorded.value === undefined ? undefined : recording.value?.exhibit));
 
+/** The title of a scenario says what happens in it, which moves may have changed. */
+const scenarioTitle = computed(() =>
+  play.value.moves.length === 0 ? board.shown.value.title : `Your changes to “${board.shown.value.title}”`,
+);
+
 /** The question of the chapter, or the topic of the scenario. */
 const topic = computed(
-  () => opened.value?.chapter.question ?? prepared.value ?? exhibit.value?.title ?? board.shown.value.title,
+  () => opened.value?.chapter.question ?? prepared.value ?? exhibit.value?.title ?? scenarioTitle.value,
 );
 
 /** Names the page in the browser's tabs, history and bookmarks after its topic. */

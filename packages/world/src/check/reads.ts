@@ -117,8 +117,12 @@ export class ReadsChecker {
     // A read index is the commit point, which may have passed the slot for which the read was confirmed.
     for (let at = arrival.highestChosen; onTheWay.length > 0 && at < slot; at++)
       if (lackingAt(at) === undefined) return;
-    const by = `a confirmation or a running grant of ${confirmers.join(", ") || "nobody"}`;
-    this.#report("reads", `${answers} with ${by}, which is no quorum of ${lacking.show()}`);
+    const sure = "confirmed that it still leads, or granted it a lease";
+    const lack =
+      confirmers.length === 0
+        ? `no acceptor has ${sure}`
+        : `those that have ${sure} (${confirmers.join(", ")}) are no quorum of acceptors ${lacking.show()}`;
+    this.#report("reads", `${answers}, but ${lack}`);
   }
 
   /** The acceptors on whose grants a leader may rely now. */

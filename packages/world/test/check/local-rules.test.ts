@@ -65,7 +65,7 @@ describe("a read", () => {
     reads.arrives(read);
     confirm(1);
     reads.answers(read, 1, 0);
-    expect(messages()).toMatch(/grant of 1, which is no quorum of 1, 2, 3/);
+    expect(messages()).toMatch(/lease \(1\) are no quorum of acceptors 1, 2, 3/);
   });
 
   test("needs a quorum of the members that could choose the next value", () => {
@@ -74,7 +74,7 @@ describe("a read", () => {
     reads.arrives(read);
     confirm(1, 2);
     reads.answers(read, 1, 1);
-    expect(messages()).toMatch(/no quorum of 1, 4, 3/);
+    expect(messages()).toMatch(/no quorum of acceptors 1, 4, 3/);
   });
 
   test("may not rely on grants within the margin for clocks that run apart", () => {
@@ -83,7 +83,7 @@ describe("a read", () => {
     reads.arrives(read);
     clocks.fill(18.1);
     reads.answers(read, 1, 0);
-    expect(messages()).toMatch(/grant of nobody/);
+    expect(messages()).toMatch(/no acceptor has confirmed .* lease/);
   });
 
   test("may rely on grants until they end on the acceptors' clocks, and so long the acceptors promise nothing", () => {
