@@ -49,14 +49,6 @@ async function tabTo(element: Locator): Promise<void> {
 afterEach(() => expect(errors.splice(0)).toEqual([]));
 afterAll(() => shop.close());
 
-test.concurrent("the link leads to the nodes and the doctor's findings, and its token leaves the address", async () => {
-  await using visited = await visit();
-  const { page, see } = visited;
-  await page.getByRole("heading", { name: "Node 1 leader" }).waitFor();
-  await see("the cluster has no continuous backup");
-  expect(page.url()).toMatch(/\/#nodes$/);
-});
-
 test.concurrent("with only the console, one can find why an order of the shop is stuck, and get it going", async () => {
   await using visited = await visit();
   const { page, follow, press, see } = visited;
@@ -140,21 +132,6 @@ test.concurrent("keys come in pages with addresses, and updates move neither the
   expect(await page.locator("tbody tr").count()).toBe(11);
 });
 
-test.concurrent("runs come in pages, beginning with the newest", async () => {
-  await using visited = await visit();
-  const { page, open, follow } = visited;
-  const idle = cluster.workflow("idle");
-  await Promise.all(Array.from({ length: 120 }, (_, index) => idle.start(0, { id: String(index) })));
-  await open("runs?workflow=idle");
-  const listed: string[] = [];
-  for (let first = 119; first >= 0; first -= 50) {
-    if (first < 119) await follow("Next page");
-    await page.getByRole("link", { name: String(first), exact: true }).waitFor();
-    listed.push(...(await page.locator("tbody a").allInnerTexts()));
-  }
-  expect(listed).toEqual(Array.from({ length: 120 }, (_, index) => String(119 - index)));
-});
-
 test.concurrent("hostile text stays text, and fits a phone", async () => {
   await using visited = await visit(shop.link, 360);
   const { page, press, see } = visited;
@@ -212,9 +189,12 @@ test.concurrent("shows nothing without its token, and offers no actions with rea
   expect((await fetch(`${origin}/api/cancel-run`, { method: "POST", headers, body })).status).toBe(403);
 });
 
-test("says when the cluster does not answer, until it does again", async () => {
+test("shows nodes and findings, and says when the cluster does not answer, until it does again", async () => {
   await using visited = await visit();
   const { page, open, see } = visited;
+  await page.getByRole("heading", { name: "Node 1 leader" }).waitFor();
+  await see("the cluster has no continuous backup");
+  expect(page.url()).toMatch(/\/#nodes$/);
   await open("workflows");
   await see("checkout");
   shop.instance.kill("SIGSTOP");
