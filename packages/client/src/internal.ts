@@ -26,7 +26,7 @@ export { JobClients } from "./jobs/job-clients.ts";
 export { witnessesOf } from "./prompt/witness-nodes.ts";
 export { standingOf } from "./prompt/standing.ts";
 export { membersIn } from "./status.ts";
-export { visible } from "./prompt/visible.ts";
+export { oneLine } from "./prompt/visible.ts";
 export { sharingResults } from "./base/shared-result.ts";
 export { isDeadline, type StoreStatus } from "@synod/store/internal";
 export { overNetwork } from "./session/pipelines.ts";

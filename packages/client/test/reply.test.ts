@@ -28,3 +28,13 @@ test("a terminal gets no control characters except line breaks and tabs", () => 
   expect(visibleBytes(Buffer.from("ключ\x1b"))).toBe(String.raw`ключ\x1b`);
   expect(visibleBytes(bytes)).toBe("a\\xff\n");
 });
+
+test("a terminal gets no marks that reorder a line", () => {
+  expect(visible("a\u202eb\u2066")).toBe(String.raw`a\u202eb\u2066`);
+  expect(visibleLines("a\u061c\nb")).toBe("a\\u061c\nb");
+});
+
+test("an error with a long run of spaces becomes a line at once", () => {
+  const error = `a${" ".repeat(300_000)}b`;
+  expect(showText({ refusal: error })).toBe(`(error) ${error}`);
+});

@@ -1,6 +1,6 @@
 /** Formats an event of a node as a line of its log: as JSON for programs, or as text for people. */
 import type { NoticeEvent } from "@synod/actors";
-import { visible } from "@synod/client/internal";
+import { oneLine } from "@synod/client/internal";
 
 export type Level = "info" | "warn" | "error";
 
@@ -44,5 +44,5 @@ export interface Notice {
 export function formatNotice({ node, event, message }: Notice, format: LogFormat, time = new Date()): string {
   const level = levels[event];
   if (format === "json") return JSON.stringify({ time: time.toISOString(), level, node, event, message });
-  return `${time.toISOString()} ${level.padEnd(5)} ${visible(message.replaceAll(/\s*\n\s*/g, " "))}`;
+  return `${time.toISOString()} ${level.padEnd(5)} ${oneLine(message)}`;
 }
