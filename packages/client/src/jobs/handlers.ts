@@ -3,6 +3,7 @@ import { inspect } from "node:util";
 import { isGeneratorObject } from "node:util/types";
 import { admit } from "../base/admission.ts";
 import { requireKnown } from "../base/known-options.ts";
+import { visible } from "../prompt/visible.ts";
 
 export interface CloseOptions {
   /** How long to wait for running handlers, in milliseconds; 30,000 by default. Then their signals fire. */
@@ -67,7 +68,7 @@ export function reporterOf<About>(
   subject: string,
   onError: ((error: unknown, about?: About) => unknown) | undefined,
 ): (error: unknown, about?: About) => void {
-  const warn = (error: unknown): void => process.emitWarning(`${subject}: ${textOf(error)}`, "SynodWarning");
+  const warn = (error: unknown): void => process.emitWarning(visible(`${subject}: ${textOf(error)}`), "SynodWarning");
   if (onError === undefined) return warn;
   requireFunction("onError", onError);
   return (error, about) =>
