@@ -3,7 +3,7 @@
  */
 import * as Effect from "effect/Effect";
 import { ProgramError, ReaderGone } from "./failure.ts";
-import { visibleData } from "@synod/client/internal/prompt";
+import { visible, visibleData } from "@synod/client/internal/prompt";
 
 /** Without a listener, an error of stdout would end the process. Errors are reported to the callers that print. */
 const ignoreError = (): void => undefined;
@@ -32,5 +32,12 @@ export function outputError(failure: Error): ProgramError | ReaderGone {
 
 /** A path as one word of a command that the user may paste into a shell. */
 export function shellWord(path: string): string {
+  // Only between these quotes does a shell read escapes.
+  if (visible(path) !== path) return `$'${Array.from(path, shellEscape).join("")}'`;
   return /^[\p{L}\p{N}_./:@%+=,-]+$/u.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+}
+
+function shellEscape(character: string): string {
+  if (visible(character) === character) return character.replace(/['\\]/, "\\$&");
+  return Buffer.from(character).toString("hex").replace(/../g, "\\x$&");
 }

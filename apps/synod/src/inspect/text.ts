@@ -32,7 +32,10 @@ export function fields(values: Readonly<Record<string, string | number | undefin
 /** Plain data as JSON. JSON itself escapes only some control characters. */
 export function showData(data: unknown, indent?: number): string {
   const json = JSON.stringify(toReadableJson(data), undefined, indent);
-  return json.replace(/[\x7f-\x9f]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`);
+  return json.replace(
+    /[\x7f-\x9f\p{Bidi_Control}]/gu,
+    (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
 }
 
 const shortLength = 100;
@@ -59,7 +62,7 @@ export function showDuration(durationMs: number): string {
 export function commandLine(command: string, ...words: readonly (string | number)[]): string {
   const texts = words.map(String);
   const end = texts.some((each) => each.startsWith("-")) ? ["--"] : [];
-  return visible(["synod", command, ...end, ...texts.map(shellWord)].join(" "));
+  return ["synod", command, ...end, ...texts.map(shellWord)].join(" ");
 }
 
 export function moreLines(hasMore: boolean): readonly string[] {
