@@ -1,10 +1,13 @@
 /** All that the console can change. The cluster refuses these if the credentials allow only reading. */
 import type { Actions, Outcome } from "@synod/cli/console-api";
 import { fromReadableJson } from "@synod/client/internal";
+import { awaitedSignals } from "../inspect/timeline.ts";
 import type { Asked } from "./request.ts";
 import type { Source } from "./source.ts";
 
-export function actionsOf({ cluster }: Source): Readonly<Record<keyof Actions, (asked: Asked) => Promise<Outcome>>> {
+export function actionsOf(
+  cluster: Pick<Source["cluster"], "queue" | "workflow">,
+): Readonly<Record<keyof Actions, (asked: Asked) => Promise<Outcome>>> {
   const action = (perform: (asked: Asked, id: string) => Promise<boolean>) => async (asked: Asked) => ({
     isDone: await perform(asked, asked.text("id")),
   });
@@ -14,8 +17,11 @@ export function actionsOf({ cluster }: Source): Readonly<Record<keyof Actions, (
     "retry-job": action((asked, id) => cluster.queue(asked.text("queue")).retry(id)),
     "retry-run": action((asked, id) => workflowOf(asked).retry(id)),
     "cancel-run": action((asked, id) => workflowOf(asked).cancel(id)),
-    "signal-run": action((asked, id) =>
-      workflowOf(asked).signal(id, asked.text("name"), fromReadableJson(asked.json("value"))),
-    ),
+    "signal-run": action(async (asked, id) => {
+      const [workflow, name, value] = [workflowOf(asked), asked.text("name"), fromReadableJson(asked.json("value"))];
+      // The wait may have ended while the dialog was open. The signal would then be kept, and end a later wait.
+      const run = await workflow.get(id);
+      return run !== undefined && awaitedSignals(run).includes(name) && workflow.signal(id, name, value);
+    }),
   };
 }

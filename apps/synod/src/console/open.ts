@@ -12,7 +12,7 @@ const built = fileURLToPath(new URL("../../../console/dist/page/", import.meta.u
 
 /** Its clients close with the cluster. Rejects if the page is not built, or the port is in use. */
 export async function openConsole(source: Source, port: number): Promise<Served> {
-  return serve({ files: readPage(), views: viewsOf(source), actions: actionsOf(source) }, port);
+  return serve({ files: readPage(), views: viewsOf(source), actions: actionsOf(source.cluster) }, port);
 }
 
 function readPage(): ReadonlyMap<string, PageFile> {
