@@ -45,6 +45,10 @@ test("answers its own page, also through a tunnel", async () => {
   expect(await send("POST /api/change", tunnel, '{"id":"a"}')).toMatchObject({ status: 200 });
 });
 
+test("takes a long key in an address", async () => {
+  expect(await send(`GET /api/look?id=${"k".repeat(100_000)}`)).toMatchObject({ status: 200 });
+});
+
 test.each<[string, OutgoingHttpHeaders, number]>([
   ["no token", { authorization: "" }, 401],
   ["a part of the token", { authorization: `Bearer ${token.slice(0, -1)}` }, 401],

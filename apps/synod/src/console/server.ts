@@ -29,6 +29,8 @@ export interface Served {
 
 /** Room for the largest signal, also after JSON has escaped it. */
 const maxBodyBytes = 1024 ** 2;
+/** An address may have a key in it, for which Node's default of 16 KiB is too little. */
+const maxHeaderBytes = 1024 ** 2;
 const maxConnections = 256;
 
 const safetyHeaders = {
@@ -44,7 +46,7 @@ const safetyHeaders = {
 /** Port 0 means any free port. */
 export async function serve(site: Site, port: number): Promise<Served> {
   const token = randomBytes(24).toString("base64url");
-  const server = createServer((request, response) => {
+  const server = createServer({ maxHeaderSize: maxHeaderBytes }, (request, response) => {
     const left = new AbortController();
     response.once("close", () => left.abort());
     const send = (status: number, { type, bytes }: PageFile): void =>
