@@ -45,10 +45,12 @@ export function Timeline({ run }: { readonly run: RunDetails }): JSX.Element {
 }
 
 function standingOf(step: StepStatus, run: RunDetails): { readonly tone: string; readonly text: string } {
-  const { kind, attempts, endedAt, until, isFailed } = step;
+  const { kind, attempts, endedAt, until, isFailed, isTimedOut } = step;
   const after = attempts > 1 ? ` after ${counted(attempts, "attempt")}` : "";
   if (isFailed) return { tone: "bad", text: `Failed${after}` };
-  if (endedAt !== undefined) return { tone: "good", text: kind === "signal" ? "The wait has ended" : `Done${after}` };
+  if (isTimedOut) return { tone: "warn", text: "Timed out without this signal" };
+  if (endedAt !== undefined)
+    return { tone: "good", text: kind === "signal" ? "The signal has arrived" : `Done${after}` };
   if (run.endedAt !== undefined) return { tone: "", text: "Unfinished when the run ended" };
   if (kind === "step" && until !== undefined) {
     return { tone: "warn", text: `Attempt ${attempts + 1} is due ${showDue(until)}` };
