@@ -2,7 +2,7 @@
 import { requireWhole } from "../jobs/limits.ts";
 import { sizeOfStep, type Arrival, type OpenStep, type RunName, type RunState } from "./journal.ts";
 import { workflowLimits } from "./limits.ts";
-import type { StoredRun, StoredStep, StoredWorkflow, Workflows } from "./run-state.ts";
+import { numberOf, type StoredRun, type StoredStep, type StoredWorkflow, type Workflows } from "./run-state.ts";
 
 /** Times are in milliseconds since 1970. */
 export interface RunSummary {
@@ -82,9 +82,7 @@ export interface ListRequest {
 export function list(all: Workflows, { workflow: name, ...request }: ListRequest): RunList {
   const workflow = all.get(name);
   const { runs, next } = workflow === undefined ? { runs: [], next: undefined } : runsFrom(workflow, request);
-  const sorted = runs
-    .toSorted((one, other) => one.group - other.group || one.startedAt - other.startedAt)
-    .map(summaryOf);
+  const sorted = runs.toSorted((one, other) => numberOf(one) - numberOf(other)).map(summaryOf);
   return { runs: request.isNewestFirst === true ? sorted.toReversed() : sorted, next };
 }
 

@@ -97,6 +97,11 @@ export function newWorkflow(name: string): StoredWorkflow {
   return { name, runs: new Map(), groups, counts, started: 0, keepMs: defaultKeepMs, alerts: { count: 0, ids: [] } };
 }
 
+/** The number of runs that its workflow has started before it. Its token ends with that. */
+export function numberOf({ token }: StoredRun): number {
+  return Number.parseInt(token.slice(token.indexOf("-") + 1), 36);
+}
+
 /** Adds the workflow if it is new. @throws RangeError */
 export function workflowOf(all: Workflows, name: string): StoredWorkflow {
   const known = all.get(name);
