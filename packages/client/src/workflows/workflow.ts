@@ -53,7 +53,7 @@ export interface RunStatus<Input = unknown, Result = unknown> extends RunSummary
   readonly result: Result | undefined;
   /** The steps that have ended, in that order. */
   readonly steps: readonly StepStatus[];
-  /** The steps that have not. */
+  /** The steps that have not. A wait that is over is in neither list until an instance has continued the run. */
   readonly waitsFor: readonly StepStatus[];
 }
 
@@ -171,7 +171,9 @@ export class Workflow<
     // `start` and the function have stored these types.
     const input = decodeData(run.input) as Input;
     const result = state === "completed" && outcome !== undefined ? (valueOf(outcome) as Result) : undefined;
-    const [steps, waitsFor] = [run.journal.map(decodeEntry).map(statusOf), run.open.map(statusOf)];
+    const steps = run.journal.map(decodeEntry).map(statusOf);
+    const arrived = new Set(run.arrivals.flatMap((arrival) => (arrival.outcome === undefined ? [] : arrival.key)));
+    const waitsFor = run.open.filter(({ key }) => !arrived.has(key)).map(statusOf);
     return { id, state, startedAt, endedAt, error, input, result, steps, waitsFor };
   }
 
