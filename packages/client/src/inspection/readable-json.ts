@@ -17,19 +17,22 @@ export type ReadableJson =
 type Path = readonly (string | number)[];
 
 const maxDepth = 500;
-/** An object that appears in several places is written again, until these copies have this many values. One in itself never is. */
-const maxRepeatedValues = 100_000;
+/** An object that appears in several places is written again, until these copies have this weight. One in itself never is. */
+const maxRepeatedWeight = 1_000_000;
+/** The weight of a value, beside that of its characters or bytes. */
+const valueWeight = 10;
 
 export function toReadableJson(data: unknown): ReadableJson {
   const [paths, open] = [new Map<object, Path>(), new Set<object>()];
-  let [repeatedValues, openRepeats] = [0, 0];
+  let [repeatedWeight, openRepeats] = [0, 0];
   const convert = (value: unknown, path: Path): ReadableJson => {
-    if (openRepeats > 0) repeatedValues += 1;
+    if (openRepeats > 0) repeatedWeight += valueWeight + lengthOf(path.at(-1)) + lengthOf(value);
     if (typeof value !== "object" || value === null) return ofPrimitive(value);
     const first = paths.get(value);
-    if (first !== undefined && (open.has(value) || repeatedValues > maxRepeatedValues)) return { $ref: first };
+    if (first !== undefined && (open.has(value) || repeatedWeight > maxRepeatedWeight)) return { $ref: first };
     if (path.length > maxDepth) return { $tooDeep: true };
     const repeats = first === undefined ? 0 : 1;
+    if (first !== undefined && value instanceof Uint8Array) repeatedWeight += value.length;
     paths.set(value, first ?? path);
     open.add(value);
     openRepeats += repeats;
@@ -39,6 +42,10 @@ export function toReadableJson(data: unknown): ReadableJson {
     return json;
   };
   return convert(data, []);
+}
+
+function lengthOf(value: unknown): number {
+  return typeof value === "string" || typeof value === "bigint" ? String(value).length : 0;
 }
 
 function ofPrimitive(value: unknown): ReadableJson {
