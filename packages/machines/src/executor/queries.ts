@@ -107,7 +107,7 @@ export class Queries {
 
   constructor(machines: Machines, steps: Steps, clock: Clock, host: ExecutorHost) {
     this.#machines = machines;
-    this.#inspection = new Inspection(machines, host.heapBytes);
+    this.#inspection = new Inspection(machines, host.heapBytes, () => host.nowMs());
     this.#steps = steps;
     this.#clock = clock;
     this.#host = host;

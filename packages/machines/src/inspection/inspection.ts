@@ -24,12 +24,13 @@ export interface MachineSummary {
 export class Inspection {
   readonly #machines: Machines;
   readonly #heapBytes: number;
-  readonly #pages = new StatePages();
+  readonly #pages: StatePages;
 
   /** @param heapBytes what the objects of all machines may take */
-  constructor(machines: Machines, heapBytes: number) {
+  constructor(machines: Machines, heapBytes: number, nowMs: () => number) {
     this.#machines = machines;
     this.#heapBytes = heapBytes;
+    this.#pages = new StatePages(nowMs);
   }
 
   /** @throws TypeError, RangeError, RefusalError */

@@ -47,6 +47,8 @@ const [smallWeight, itemWeight] = [400, 8];
 const partLength = 64 * 1024;
 /** To count the properties of an object takes as long as to list them. */
 const maxCountedProperties = 10_000;
+/** The next pages of an object come from a list of its keys, which lacks those that were added since. It is used for this long. */
+const listedKeysMs = 10_000;
 
 type Pair = readonly [key: unknown, value: unknown];
 
@@ -61,8 +63,13 @@ interface Bookmark {
 
 export class StatePages {
   /** Maps, sets and objects cannot be entered at a position, so the next page continues where the last one has ended. */
-  readonly #bookmarks = new WeakMap<object, Bookmark>();
+  readonly #bookmarks = new WeakMap<object, Bookmark & { readonly untilMs: number }>();
   readonly #largeObjects = new WeakSet<object>();
+  readonly #nowMs: () => number;
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
 
   /** Undefined if the path leads nowhere. @throws RangeError, TypeError */
   read(state: object, { path = [], from = 0, limit = defaultLimit }: StateRequest): StatePage | undefined {
@@ -87,8 +94,10 @@ export class StatePages {
   }
 
   #page(container: object, from: number, limit: number): Omit<StatePage, "kind"> {
-    const kept = this.#bookmarks.get(container);
-    const bookmark = kept?.position === from ? kept : bookmarkAt(container, from);
+    const [kept, nowMs] = [this.#bookmarks.get(container), this.#nowMs()];
+    const untilMs = valueKindOf(container) === "object" ? nowMs + listedKeysMs : Infinity;
+    const isValid = kept?.position === from && nowMs < kept.untilMs;
+    const bookmark = isValid ? kept : { ...bookmarkAt(container, from), untilMs };
     const entries: StateEntry[] = [];
     for (; bookmark.step.done !== true && entries.length < limit; bookmark.step = bookmark.keys.next()) {
       const pair = pairOf(container, bookmark.step.value);
