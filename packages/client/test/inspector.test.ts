@@ -11,6 +11,7 @@ const box = defineMachine(import.meta, {
   commands: {
     set: (state, value: unknown) => void (state.value = value),
     drop: (state, key: number) => state.value instanceof Map && state.value.delete(key),
+    assign: (state, more: object) => void Object.assign(Object(state.value), more),
     later: (_, _input: undefined, { after }): void => void after(1000).set(0),
   },
   queries: { get: (state) => state.value },
@@ -81,6 +82,14 @@ describe("a state", () => {
     expect((await held.read([], first?.next, 2))?.entries.map(({ key }) => key)).toEqual([3, 4]);
   });
 
+  test("does not continue an object with the keys that it had long ago", async () => {
+    await using held = await holding({ a: 1, b: 2 });
+    await held.read([], 0, 1);
+    await held.cluster.clientOf(box).assign({ c: 3 });
+    await held.cluster.advance(60_000);
+    expect(await held.read([], 1)).toMatchObject({ size: 3, entries: [{ key: "b" }, { key: "c" }] });
+  });
+
   test("has a key for each entry that leads to it", async () => {
     const keys = ["1", 1, -2.5, "#0", "", "x".repeat(1000), { a: 1 }, 5n, null, NaN];
     await using held = await holding(new Map(keys.map((key, index) => [key, index])));
@@ -130,6 +139,8 @@ test("runs are listed from the newest", async () => {
   await using cluster = testCluster();
   const flow = cluster.workflow("flow");
   await Promise.all(numbers(600).map((each) => flow.start(0, { id: String(each) })));
+  // They have started in one millisecond, and keep their places when their states change.
+  for (const id of ["7", "300"]) await flow.cancel(id);
   const runs = await Array.fromAsync(flow.list({ isNewestFirst: true }));
   expect(runs.map(({ id }) => Number(id))).toEqual(numbers(600).toReversed());
 });
@@ -142,6 +153,16 @@ test("a wait that has timed out differs from one that got its signal", async () 
   await cluster.advance(2000);
   expect((await flow.get("early"))?.steps).toMatchObject([{ isTimedOut: false }]);
   expect((await flow.get("late"))?.steps).toMatchObject([{ isTimedOut: true }]);
+});
+
+test("a run no longer waits for a signal that has arrived, even if no instance has taken it", async () => {
+  await using cluster = testCluster();
+  const flow = cluster.workflow("flow", (run) => Promise.all([run.waitFor("go"), run.waitFor("other")]));
+  await flow.start(undefined, { id: "ada" });
+  await cluster.advance(1000);
+  await flow.close();
+  await flow.signal("ada", "go", true);
+  expect(await flow.get("ada")).toMatchObject({ state: "running", waitsFor: [{ name: "other" }] });
 });
 
 describe("the JSON form", () => {
@@ -160,5 +181,14 @@ describe("the JSON form", () => {
     expect(JSON.stringify(toReadableJson(doubled))).toContain("$ref");
     const deep = numbers(50_000).reduce<unknown>((inner) => [inner], 0);
     expect(JSON.stringify(toReadableJson(deep))).toContain("$tooDeep");
+  });
+
+  test.each([
+    ["bytes", new Uint8Array(10_000)],
+    ["a string", ["x".repeat(10_000)]],
+    ["a name", { ["x".repeat(10_000)]: 0 }],
+    ["a bigint", [10n ** 10_000n]],
+  ])("stays small for data that repeat an object with long %s", (_, long) => {
+    expect(JSON.stringify(toReadableJson(numbers(300).map(() => long))).length).toBeLessThan(2_000_000);
   });
 });
