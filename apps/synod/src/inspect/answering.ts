@@ -12,9 +12,10 @@ import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
+import { typedFlags } from "../node/flags.ts";
 import { cancellable } from "../remote/cancellable.ts";
 import { place, reach, type Place } from "../remote/reach.ts";
-import { showData } from "./text.ts";
+import { commandLinesWith, showData, type CommandLine } from "./text.ts";
 
 /** Every other failure has the exit code 1. */
 const notFoundCode = 2;
@@ -29,6 +30,7 @@ export interface Shown {
 export interface Asking {
   readonly cluster: RemoteCluster;
   readonly options: { readonly signal: AbortSignal };
+  readonly commandLine: CommandLine;
 }
 
 export const commonFlags = { json, ...place };
@@ -40,7 +42,7 @@ export function answering<Words>(answer: (asking: Asking, words: Words) => Promi
     const flags = Object.fromEntries(Object.entries(words).filter(([name]) => name in place)) as Place;
     const cluster = yield* reach(flags).pipe(Effect.catch(({ message }) => refuse(message, 1, words.json)));
     const reply = yield* cancellable((signal) =>
-      answer({ cluster, options: { signal } }, words).then(
+      answer({ cluster, options: { signal }, commandLine: commandLinesWith(typedFlags(flags)) }, words).then(
         (shown) => ({ answer: undefined, shown }),
         (failure: unknown) => ({
           refusal: messageOf(failure),

@@ -9,7 +9,7 @@ import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { answering, commonFlags, dataWord, described, limitFlag, maxCompared, word, type Asking } from "./answering.ts";
-import { columns, commandLine, showData, table } from "./text.ts";
+import { columns, showData, table } from "./text.ts";
 
 const machineWord = word("MACHINE", "The name of a machine");
 
@@ -44,7 +44,7 @@ const state = Command.make(
   answering(async (asking, { machine, path, from, limit }) => {
     const page = await asking.cluster.inspect().state(machine, { path, from, limit, ...asking.options });
     if (page === undefined) throw await missingKey(asking, machine, path);
-    const more = `(more with: ${commandLine(`machines state --from ${page.next} --limit ${limit}`, machine, ...path)})`;
+    const more = `(more with: ${asking.commandLine(`machines state --from ${page.next} --limit ${limit}`, machine, ...path)})`;
     return { lines: [...showPage(page), ...(page.next === undefined ? [] : [more])], data: page };
   }),
 ).pipe(

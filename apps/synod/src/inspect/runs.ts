@@ -54,7 +54,7 @@ const show = Command.make(
   { ...runWords, ...commonFlags },
   answering(async (asking, name) => {
     const run = await runOf(asking, name);
-    return { lines: showRun(name.workflow, run), data: run };
+    return { lines: showRun(name.workflow, run, asking.commandLine), data: run };
   }),
 ).pipe(described("prints the steps of a run with attempts and errors, and what it waits for"));
 

@@ -58,11 +58,18 @@ export function showDuration(durationMs: number): string {
   return `${Number((durationMs / unitMs).toFixed(1))} ${unit}`;
 }
 
-/** A command that the user can paste. @param command its fixed words and flags */
-export function commandLine(command: string, ...words: readonly (string | number)[]): string {
-  const texts = words.map(String);
-  const end = texts.some((each) => each.startsWith("-")) ? ["--"] : [];
-  return ["synod", command, ...end, ...texts.map(shellWord)].join(" ");
+/** Writes a command that the user can paste. @param command its fixed words and flags */
+export type CommandLine = (command: string, ...words: readonly (string | number)[]) => string;
+
+/** The commands repeat the flags that name the cluster, or they would go to another one. A token is not printed. */
+export function commandLinesWith({ token, ...flags }: Readonly<Record<string, string | undefined>>): CommandLine {
+  const given = Object.entries({ ...flags, token: token && "TOKEN" });
+  const place = given.flatMap(([name, text]) => (text === undefined ? [] : `--${name}=${shellWord(text)}`));
+  return (command, ...words) => {
+    const texts = words.map(String);
+    const end = texts.some((each) => each.startsWith("-")) ? ["--"] : [];
+    return ["synod", command, ...place, ...end, ...texts.map(shellWord)].join(" ");
+  };
 }
 
 export function moreLines(hasMore: boolean): readonly string[] {

@@ -1,9 +1,9 @@
 /** A run for people: its steps in the order of their starts, and what gets it going. */
 import type { RunStatus, StepStatus } from "@synod/client";
 import { showTime } from "../time-flag.ts";
-import { commandLine, fields, showData, showDuration, table } from "./text.ts";
+import { fields, showData, showDuration, table, type CommandLine } from "./text.ts";
 
-export function showRun(workflow: string, run: RunStatus): readonly string[] {
+export function showRun(workflow: string, run: RunStatus, commandLine: CommandLine): readonly string[] {
   const { id, state, startedAt, endedAt, input, result, error } = run;
   const steps = [...run.steps, ...run.waitsFor].toSorted((one, other) => one.startedAt - other.startedAt);
   const rows = steps.map((step) => [
@@ -13,7 +13,7 @@ export function showRun(workflow: string, run: RunStatus): readonly string[] {
     step.endedAt === undefined ? "" : showDuration(step.endedAt - step.startedAt),
     outcomeOf(step, run),
   ]);
-  const advice = adviceFor(workflow, run);
+  const advice = adviceFor(workflow, run, commandLine);
   return [
     ...fields({
       run: id,
@@ -47,7 +47,7 @@ function progressOf({ kind, until }: StepStatus, { endedAt }: RunStatus): string
   return until === undefined ? "waits" : `waits until ${showTime(until)}`;
 }
 
-function adviceFor(workflow: string, run: RunStatus): readonly string[] {
+function adviceFor(workflow: string, run: RunStatus, commandLine: CommandLine): readonly string[] {
   const retry = commandLine("runs retry", workflow, run.id);
   if (run.state === "failed") return [`When the cause is gone, continue it with: ${retry}`];
   if (run.state === "paused")
