@@ -30,11 +30,14 @@ test.each<[string, (id: number) => unknown]>([
   ["long texts", (id) => "x".repeat(500) + id],
   ["bytes", () => new Uint8Array(500)],
 ])("the estimate for %s is near the real memory", (_what, make) => {
-  const [kept, before] = [new Map<number, unknown>(), usedBytes()];
+  const kept = new Map<number, unknown>();
   const fill = () => run(kept, (map) => Array.from({ length: 20_000 }, (_, id) => map.set(id, make(id)))).growthBytes;
   const growthBytes = fill();
-  expect(Math.abs(Math.log2(growthBytes / (usedBytes() - before)))).toBeLessThan(1);
   expect(growthBytes).toBe(sizeOf(kept) - sizeOf(new Map()));
+  // Nothing runs between the two looks, so what earlier tests have left is in both.
+  const fullBytes = usedBytes();
+  kept.clear();
+  expect(Math.abs(Math.log2(growthBytes / (fullBytes - usedBytes())))).toBeLessThan(1);
 });
 
 const newState = () => {
