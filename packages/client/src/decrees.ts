@@ -86,7 +86,7 @@ export class DecreeClient extends ClientBase<DecreeMessage> {
     }
     const { node, name, value, timesUnanswered } = asked;
     // Each attempt makes another proposer compete for the decree, which slows a busy cluster further.
-    const attempts = { isPatient: false, timesSent: timesUnanswered + 1, timesUnanswered };
+    const attempts = { isLongPoll: false, timesSent: timesUnanswered + 1, timesUnanswered };
     call.retryAt = this.context.now() + waitMsOf(attempts, value.length);
     this.context.send(addressOf("proposer", node), { kind: "Request", name, value });
     this.context.send(addressOf("learner", node), { kind: "Inquire", name });

@@ -4,7 +4,7 @@
 export { breakLock, takeLock, type Lock, type LockOptions } from "./key-value/lock.ts";
 export type { LockLink } from "./key-value/lock-queue.ts";
 export { encodeWhere, readRevision } from "./key-value/pages.ts";
-export { answerTo, both, nextOf, run, type Routine, type Telling } from "./base/routine.ts";
+export { answerTo, both, nextOf, run, type Routine, type RoutineStream } from "./base/routine.ts";
 export type { Time } from "./base/time.ts";
 export { watch, type Told, type WatchOptions } from "./key-value/watching.ts";
 export { tellChanges } from "./key-value/changes.ts";

@@ -21,7 +21,7 @@ function newStore() {
   const submitQuery: Session["submitQuery"] = (_encode, _decode, resolve, fail, options) => {
     const answer = resolve as (page: unknown) => void;
     const isCancelled = (): boolean => options?.signal?.aborted === true;
-    queries.push({ mayWait: options?.isPatient === true, isCancelled, answer, fail });
+    queries.push({ mayWait: options?.isLongPoll === true, isCancelled, answer, fail });
   };
   const parts = {
     session: { submitQuery },

@@ -177,14 +177,14 @@ test("a leader that answers steadily but late gets no copies of short writes", a
 
 test.each([
   { what: "a read without any answer", next: 2 },
-  { what: "a long poll", isPatient: true, next: 1 },
+  { what: "a long poll", isLongPoll: true, next: 1 },
   { what: "a read behind a large answer", isReceiving: true, next: 1 },
   { what: "a read that the busy leader refuses later", isRefused: true, next: 1 },
 ])(
   "after $what has timed out, node $next is asked",
-  async ({ isPatient = false, isReceiving = false, isRefused, next }) => {
+  async ({ isLongPoll = false, isReceiving = false, isRefused, next }) => {
     const cluster = new ScriptedCluster({ access: { ...leaderAccess([1, 2, 3]), isReceiving: () => isReceiving } });
-    const read = cluster.session.query((query) => encodeGet(query, "k"), readValue, { deadlineMs: 100, isPatient });
+    const read = cluster.session.query((query) => encodeGet(query, "k"), readValue, { deadlineMs: 100, isLongPoll });
     const [asked] = cluster.turn();
     cluster.wait(100);
     await expect(read).rejects.toMatchObject({ _tag: "Timeout" });

@@ -78,7 +78,7 @@ test("a client wakes its process ten times less often while nothing is due soon"
   const abort = new AbortController();
   const { signal } = abort;
   const answers = [
-    connection.session.query(nothing, nothing, { isPatient: true, signal }),
+    connection.session.query(nothing, nothing, { isLongPoll: true, signal }),
     connection.session.command(nothing, nothing, { signal }),
   ];
   // The session takes its turn, in which it asks for ticks.

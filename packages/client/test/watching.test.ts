@@ -9,11 +9,11 @@ import { connectToOneNode } from "./one-node.ts";
 test("a waiting query continues to wait if its answer did not fit, and takes no room from others", () => {
   const queries = new Queries({ wake: () => undefined, hurry: () => undefined });
   const nothing = (): undefined => undefined;
-  queries.submit((writer) => writer.u8(1), nothing, nothing, nothing, { isPatient: true, deadlineMs: Infinity });
+  queries.submit((writer) => writer.u8(1), nothing, nothing, nothing, { isLongPoll: true, deadlineMs: Infinity });
   const first = queries.take(0, false);
-  expect(first).toMatchObject({ isPatient: true });
+  expect(first).toMatchObject({ isLongPoll: true });
   if (first !== undefined) queries.askAgain(first, 0);
-  expect(queries.take(0, false)).toMatchObject({ isPatient: true });
+  expect(queries.take(0, false)).toMatchObject({ isLongPoll: true });
 });
 
 test("a repeated query goes before newer ones, which could use up the replica's time again", () => {
@@ -32,7 +32,7 @@ test("long polls that were not run are repeated in halves, so that the last one 
   const queries = new Queries({ wake: () => undefined, hurry: () => undefined });
   const nothing = (): undefined => undefined;
   for (let watch = 0; watch < 31; watch++) {
-    queries.submit((writer) => writer.u8(watch), nothing, nothing, nothing, { isPatient: true, deadlineMs: Infinity });
+    queries.submit((writer) => writer.u8(watch), nothing, nothing, nothing, { isLongPoll: true, deadlineMs: Infinity });
   }
   const refused = queries.take(0, false);
   if (refused !== undefined) queries.askAgain(refused, 0);
@@ -43,7 +43,7 @@ test("only a few watches are sent together, because a write that concerns one of
   const queries = new Queries({ wake: () => undefined, hurry: () => undefined });
   const nothing = (): undefined => undefined;
   for (let watch = 0; watch < 100; watch++) {
-    queries.submit((writer) => writer.u8(watch), nothing, nothing, nothing, { isPatient: true, deadlineMs: Infinity });
+    queries.submit((writer) => writer.u8(watch), nothing, nothing, nothing, { isLongPoll: true, deadlineMs: Infinity });
   }
   const taken = [1, 2, 3, 4, 5].map(() => queries.take(0, false)?.open);
   expect(taken).toEqual([32, 32, 32, 4, undefined]);

@@ -3,17 +3,17 @@
  * wrong.
  */
 import type { ReplicaDelivery } from "@synod/protocol";
-import type { Backing } from "./role-actor.ts";
+import type { Consumer } from "./role-actor.ts";
 
 /**
  * @param leaves called when the node may stop, because it is no longer a member from a slot on, or never was one (slot
  *   0)
  * @param clockApart called when the clock of another node runs faster, relative to this node's clock, than leases allow
  */
-export function leavingBacking<Message, Entry>(
+export function leavingConsumer<Message, Entry>(
   leaves: (fromSlot: number) => void,
   clockApart: (node: number) => void = () => undefined,
-): Backing<Message, Entry, ReplicaDelivery> {
+): Consumer<Message, Entry, ReplicaDelivery> {
   return {
     recover: () => 0,
     deliver(delivery) {

@@ -25,7 +25,7 @@ import { Comparisons, type Comparing } from "./comparison/comparisons.ts";
 import type { Dispatcher, DispatcherOptions } from "./dispatcher/dispatcher.ts";
 import { splitMemberships } from "./membership-snapshot.ts";
 import { OwnSnapshots } from "./own-snapshots.ts";
-import type { Backing } from "./role-actor.ts";
+import type { Consumer } from "./role-actor.ts";
 import { neededLogBytes } from "./snapshot-interval.ts";
 import { SnapshotWriting, type WritingOptions } from "./snapshot-writing.ts";
 
@@ -75,7 +75,7 @@ interface Incoming {
   readonly parts: Uint8Array[];
 }
 
-export class Replication<Message, Entry> implements Backing<Message, Entry, ReplicaDelivery> {
+export class Replication<Message, Entry> implements Consumer<Message, Entry, ReplicaDelivery> {
   readonly #options: ReplicationOptions<Message, Entry>;
   readonly tick: (() => void) | undefined;
   readonly heard: ((message: Message) => void) | undefined;

@@ -10,7 +10,7 @@ import type { Host, HostedActor } from "./host.ts";
 import { Sealing } from "./sealing.ts";
 
 /** Receives the results of a role. For a learner, this is the state machine. */
-export interface Backing<Message, Entry, Delivery> {
+export interface Consumer<Message, Entry, Delivery> {
   /** Sees each message that arrives for the role. */
   readonly heard?: ((message: Message) => void) | undefined;
   /**
@@ -52,7 +52,7 @@ export interface RoleActorOptions<Message, Entry extends Message, Delivery> {
   /** See `DriverOptions.unreadable`. */
   readonly unreadable?: ((failure: StorageError) => void) | undefined;
   /** Creates the receiver of the role's results; undefined for a role without results. */
-  readonly backing?: ((front: Front<Message, Entry, Delivery>) => Backing<Message, Entry, Delivery>) | undefined;
+  readonly consumer?: ((front: Front<Message, Entry, Delivery>) => Consumer<Message, Entry, Delivery>) | undefined;
   readonly segmentBytes?: number;
   /** For protocols with signatures: the parts of messages that are signed, and the keys. */
   readonly sealing?: { readonly seals: Seals<Message>; readonly signatures: Signatures } | undefined;
@@ -69,7 +69,7 @@ export interface RoleRecovered extends Recovery {
 export class RoleActor<Message, Entry extends Message, Delivery> {
   readonly #options: RoleActorOptions<Message, Entry, Delivery>;
   readonly #driver: Driver<Message, Entry, Delivery>;
-  readonly #backing: Backing<Message, Entry, Delivery> | undefined;
+  readonly #consumer: Consumer<Message, Entry, Delivery> | undefined;
   readonly #sealing: Sealing<Message> | undefined;
   #isStopped = false;
   #failure: StorageError | undefined;
@@ -89,20 +89,20 @@ export class RoleActor<Message, Entry extends Message, Delivery> {
       });
     const sealing = this.#sealing;
     const send = sealing === undefined ? leave : (to: Address, message: Message) => sealing.send(to, message);
-    const backing = options.backing?.({
+    const consumer = options.consumer?.({
       send,
       act: (action) => this.#driver.act(action),
       failed: this.#fail,
     });
-    this.#backing = backing;
+    this.#consumer = consumer;
     this.#driver = new Driver<Message, Entry, Delivery>({
       role,
       log,
       codec,
       send,
-      deliver: backing === undefined ? refuseResult : backing.deliver.bind(backing),
-      ticked: () => backing?.tick?.(),
-      heard: backing?.heard,
+      deliver: consumer === undefined ? refuseResult : consumer.deliver.bind(consumer),
+      ticked: () => consumer?.tick?.(),
+      heard: consumer?.heard,
       failed: this.#fail,
       unreadable: options.unreadable,
       ...(segmentBytes === undefined ? {} : { segmentBytes }),
@@ -116,10 +116,10 @@ export class RoleActor<Message, Entry extends Message, Delivery> {
    */
   start(): RoleRecovered {
     const recovery = this.#driver.recover();
-    const snapshotSlot = this.#backing?.recover() ?? 0;
+    const snapshotSlot = this.#consumer?.recover() ?? 0;
     const { address, host, role } = this.#options;
     host.attach(address, this.#sealing === undefined ? this.#driver : new SealedDriver(this.#driver, this.#sealing));
-    const lacks = role.lacks === true ? recovery.damage : this.#backing?.damage;
+    const lacks = role.lacks === true ? recovery.damage : this.#consumer?.damage;
     return { ...recovery, snapshotSlot, lacks };
   }
 
@@ -127,7 +127,7 @@ export class RoleActor<Message, Entry extends Message, Delivery> {
     const { turns, messages, entries, syncs, droppedMessages } = this.#driver.counters;
     return {
       ...this.#options.role.status(),
-      ...this.#backing?.status(),
+      ...this.#consumer?.status(),
       turns,
       messages,
       entries,
@@ -140,16 +140,16 @@ export class RoleActor<Message, Entry extends Message, Delivery> {
     };
   }
 
-  /** Begins a snapshot: see `Backing.snapshot`. Returns false if the role has no snapshots, or has stopped. */
+  /** Begins a snapshot: see `Consumer.snapshot`. Returns false if the role has no snapshots, or has stopped. */
   snapshot(): boolean {
-    return !this.#isStopped && this.#backing?.snapshot?.() === true;
+    return !this.#isStopped && this.#consumer?.snapshot?.() === true;
   }
 
   stop(): void {
     this.#options.host.detach(this.#options.address);
     this.#stopTurns();
     this.#options.log.close();
-    this.#backing?.close();
+    this.#consumer?.close();
   }
 
   /** The log and a snapshot that is being written share a disk, so both may fail. */

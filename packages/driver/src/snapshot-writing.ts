@@ -143,7 +143,7 @@ export class SnapshotWriting<Message, Entry> {
     else this.now();
   }
 
-  /** See `Backing.snapshot`. */
+  /** See `Consumer.snapshot`. */
   now(): boolean {
     if (this.#settled) this.guard(() => this.#beginUnlessTaken(), this.#unwritten);
     else this.#bytesSince = Infinity;

@@ -18,7 +18,7 @@ function start() {
     codec,
     host: { send: vi.fn(), attach: vi.fn(), detach: vi.fn() } as never,
     failed,
-    backing(given) {
+    consumer(given) {
       front = given;
       return { recover: () => 0, deliver: vi.fn(), status: () => ({}), snapshot, close: vi.fn() };
     },

@@ -7,7 +7,7 @@ export { LockChecker, type HeldLock } from "./check/locks.ts";
 export type { Fault } from "./faults/fault.ts";
 export { MachineTestError, testMachine, type MachineTest } from "./machines/test-machine.ts";
 export type { Execution } from "./machines/invariant.ts";
-export type { Cast, Person, PersonSurroundings, Setting, SimulatedProtocol, Watcher } from "./protocol.ts";
+export type { Cast, Caller, CallerSurroundings, Setting, SimulatedProtocol, Watcher } from "./protocol.ts";
 export { showFaults } from "./report/report.ts";
 export type { RunOptions } from "./run/options.ts";
 export type { Run } from "./run/run.ts";

@@ -6,12 +6,12 @@ import { addressOf } from "@synod/protocol";
 import type { Address, Clock, Layout, NodeRole, Random, RoleMachine, Seals, Timing } from "@synod/protocol";
 import type { ServiceMessage, StaleRead } from "@synod/protocol";
 import type { Session } from "@synod/client";
-import type { Backing, Front, Host, HostedActor, RoleRecovered } from "@synod/driver/internal";
+import type { Consumer, Front, Host, HostedActor, RoleRecovered } from "@synod/driver/internal";
 import type { StateMachine } from "@synod/machines";
 import type { FileLayer, Log, StorageError } from "@synod/storage";
 import type { History, Model } from "@synod/linearizability";
 import type { Administration, MemberChange } from "./administration.ts";
-import type { Delicate } from "./faults/corner-cases.ts";
+import type { FaultPoints } from "./faults/corner-cases.ts";
 import type { Fault, Part } from "./faults/fault.ts";
 import type { ClientBehaviour } from "./behaviour.ts";
 import type { Lies } from "./nodes/lies.ts";
@@ -115,7 +115,7 @@ export interface Watcher<Message, Entry, Delivery> {
 }
 
 /** A simulated client. */
-export interface Person<Message> {
+export interface Caller<Message> {
   /** The client's code, which receives replies and sends requests in its turns. */
   readonly resident: HostedActor<Message>;
   /** Begins to send requests. Does nothing if it has already begun. */
@@ -128,17 +128,17 @@ export interface Person<Message> {
   readonly waitsFor?: string;
 }
 
-const firstPerson = 101;
+const firstCaller = 101;
 
 /** The address of a simulated client, by its index from 0. */
-export function personAddress(index: number): Address {
-  return addressOf("client", firstPerson + index);
+export function callerAddress(index: number): Address {
+  return addressOf("client", firstCaller + index);
 }
 
 export type Calls = Pick<Session, "submitCommand" | "submitQuery">;
 
 /** The parts of the world that a client may use. */
-export interface PersonSurroundings<Message> {
+export interface CallerSurroundings<Message> {
   /** Its first address. */
   readonly address: Address;
   readonly randomness: Randomness;
@@ -159,7 +159,7 @@ export interface PersonSurroundings<Message> {
 }
 
 /** The parts of the world that an administrator may use. */
-export interface AdministratorSurroundings<Message> extends PersonSurroundings<Message> {
+export interface AdministratorSurroundings<Message> extends CallerSurroundings<Message> {
   /** Starts a node for the first time. */
   readonly startNode: (node: number) => void;
   /** A node is no longer a member. It stops by itself, or is stopped now if it is down and cannot learn of this. */
@@ -217,7 +217,7 @@ export interface Cast<Message, Entry extends Message, Delivery> {
   /** The node that has a certain role in the protocol now. Faults may affect it. */
   nodeAs?(part: Part): number | undefined;
   /** The situations for which faults may wait, by the names under which the run counts them; by default none. */
-  readonly delicate?: Delicate;
+  readonly faultPoints?: FaultPoints;
   /** Faults that happen besides the drawn ones, such as the restarts of an upgrade. */
   readonly plannedFaults?: readonly Omit<Fault, "index">[];
   readonly people: number;
@@ -225,20 +225,20 @@ export interface Cast<Message, Entry extends Message, Delivery> {
   siteOf?(client: Address): number;
   newRole(role: NodeRole, node: number, life: Life): RoleMachine<Message, Entry, Delivery>;
   /** The replica behind a learner, if there is one. */
-  backing(
+  consumer(
     role: RoleMachine<Message, Entry, Delivery>,
     life: Life,
-  ): ((front: Front<Message, Entry, Delivery>) => Backing<Message, Entry, Delivery>) | undefined;
+  ): ((front: Front<Message, Entry, Delivery>) => Consumer<Message, Entry, Delivery>) | undefined;
   openLog(life: Life): Log;
   /** The size of a log segment in bytes. */
   readonly segmentBytes: number;
   /** See `HostOptions.holds`. By default, no message is held back. */
   readonly holds?: (message: Message) => boolean;
-  newPerson(surroundings: PersonSurroundings<Message>): Person<Message>;
+  newCaller(surroundings: CallerSurroundings<Message>): Caller<Message>;
   /** Nodes that may join during the run. */
   readonly laterNodes?: readonly number[];
   /** The administrator who changes the members; undefined if members never change. */
-  newAdministrator?(surroundings: AdministratorSurroundings<Message>): Person<Message> & Administration;
+  newAdministrator?(surroundings: AdministratorSurroundings<Message>): Caller<Message> & Administration;
   readonly watcher: Watcher<Message, Entry, Delivery>;
   /** The model of the correct answers, if histories are checked. */
   readonly model: Model | undefined;

@@ -25,8 +25,8 @@ import { usualPace } from "./nodes/pace.ts";
 import { Process, type Lived } from "./nodes/process.ts";
 import type { Administration } from "./administration.ts";
 import { usualBehaviour, type ClientBehaviour } from "./behaviour.ts";
-import { personAddress } from "./protocol.ts";
-import type { Cast, Person, PersonSurroundings, SimulatedProtocol } from "./protocol.ts";
+import { callerAddress } from "./protocol.ts";
+import type { Cast, Caller, CallerSurroundings, SimulatedProtocol } from "./protocol.ts";
 import type { Randomness } from "./base/randomness.ts";
 import { Reach } from "./network/reach.ts";
 import { Tally } from "./base/tally.ts";
@@ -67,7 +67,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
   readonly reach: Reach;
   readonly history: History;
   readonly bytes: UnchangedBytes;
-  readonly people: readonly Person<Message>[];
+  readonly people: readonly Caller<Message>[];
   readonly administrator: Administration | undefined;
   readonly #options: WorldOptions<Message, Entry, Delivery>;
   readonly #codec: Codec<Message>;
@@ -85,9 +85,9 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
   #failures = 0;
   #arrivals = 0;
   #completions = 0;
-  #personTicks = 0;
+  #callerTicks = 0;
   /** The number of addresses that clients have had so far. */
-  #personAddresses = 0;
+  #callerAddresses = 0;
   #isHealed = false;
 
   constructor(options: WorldOptions<Message, Entry, Delivery>) {
@@ -120,7 +120,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
     this.#later = new Set(cast.laterNodes);
     for (const node of [...cast.nodes, ...this.#later]) this.#addNode(node);
     const people = Array.from({ length: cast.people }, () =>
-      this.#addPerson((surroundings) => cast.newPerson(surroundings)),
+      this.#addCaller((surroundings) => cast.newCaller(surroundings)),
     );
     const administrator = this.#addAdministrator();
     this.administrator = administrator;
@@ -148,7 +148,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
 
   /** The number of deliveries, ticks (including those of clients) and completed disk operations so far. */
   get events(): number {
-    let events = this.#arrivals + this.#completions + this.#personTicks;
+    let events = this.#arrivals + this.#completions + this.#callerTicks;
     for (const process of this.#processes.values()) events += process.ticks;
     return events;
   }
@@ -168,7 +168,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
 
   begin(): void {
     for (const process of this.#processes.values()) process.start();
-    for (const person of this.people) person.begin();
+    for (const caller of this.people) caller.begin();
   }
 
   /** Restarts all nodes that can return, and stops those that are lost. The faults have already ended. */
@@ -181,7 +181,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
       else victim.restart();
     }
     Object.assign(this.manners, usualBehaviour);
-    for (const person of this.people) person.finish();
+    for (const caller of this.people) caller.finish();
   }
 
   readonly #route = (address: Address): Endpoint => {
@@ -351,11 +351,11 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
     return this.reach.isQuorumReached(new Set(this.#harm.lost).add(node));
   }
 
-  #addAdministrator(): (Person<Message> & Administration) | undefined {
+  #addAdministrator(): (Caller<Message> & Administration) | undefined {
     const { cast } = this.#options;
     const { newAdministrator } = cast;
     if (newAdministrator === undefined) return undefined;
-    return this.#addPerson((surroundings) =>
+    return this.#addCaller((surroundings) =>
       newAdministrator({
         ...surroundings,
         lost: this.#harm.lost,
@@ -371,8 +371,8 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
     );
   }
 
-  #addPerson<Somebody extends Person<Message>>(
-    newPerson: (surroundings: PersonSurroundings<Message>) => Somebody,
+  #addCaller<Somebody extends Caller<Message>>(
+    newCaller: (surroundings: CallerSurroundings<Message>) => Somebody,
   ): Somebody {
     const { randomness } = this.#options;
     const home = new Home<Message>({
@@ -381,10 +381,10 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
       codec: this.#codec,
       slab: this.#slab,
       route: this.#route,
-      newAddress: () => personAddress(this.#personAddresses++),
+      newAddress: () => callerAddress(this.#callerAddresses++),
       opened: (endpoint, frame, refused) => this.#opened(endpoint, frame, refused),
     });
-    const person = newPerson({
+    const caller = newCaller({
       address: home.address,
       randomness: randomness.stream("person", home.address),
       send: (to, message) => {
@@ -399,14 +399,14 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
       manners: this.manners,
       struck: (manner) => this.faults.count(manner),
     });
-    home.attach(person.resident);
+    home.attach(caller.resident);
     const tick = (): void => {
-      this.#personTicks += 1;
+      this.#callerTicks += 1;
       this.#fingerprint.add(tickKind, this.clock.now, home.address);
       this.clock.after(usualPace.tickMicroseconds, tick);
       home.tick();
     };
     this.clock.after(usualPace.tickMicroseconds, tick);
-    return person;
+    return caller;
   }
 }

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { drawCornerCases, type CornerCasesSetting } from "../src/faults/corner-cases.ts";
 import { cornerKinds } from "../src/faults/kinds.ts";
-import { delicateSituations } from "../src/protocols/multi/situations.ts";
+import { faultPointsOf } from "../src/protocols/multi/situations.ts";
 import { Randomness } from "../src/base/randomness.ts";
 
 const setting: CornerCasesSetting = {
   kinds: cornerKinds(["all"]),
-  delicate: delicateSituations(true, true),
+  faultPoints: faultPointsOf(true, true),
   nodes: [1, 2, 3],
   microseconds: 3_000_000,
   membersChange: true,
@@ -28,5 +28,5 @@ test("the faults include each kind that is only for corner cases, and end in tim
 test("only requested faults are drawn, and none waits for a situation that the protocol does not have", () => {
   const names = new Set(drawn({ kinds: cornerKinds(["partition", "pause"]) }).map(({ name }) => name));
   expect([...names].sort()).toEqual(["partition", "pause"]);
-  expect(drawn({ delicate: {} }).some(({ trigger }) => trigger !== undefined)).toBe(false);
+  expect(drawn({ faultPoints: {} }).some(({ trigger }) => trigger !== undefined)).toBe(false);
 });

@@ -14,7 +14,7 @@ import {
   type RoleMachine,
   type SnapshotPart,
 } from "@synod/protocol/internal";
-import { leavingBacking, type Front } from "@synod/driver/internal";
+import { leavingConsumer, type Front } from "@synod/driver/internal";
 import { firstEntryOf, isRequestForExecutor, newInterference, timeEntryFor } from "@synod/machines/internal";
 import type { ActorContext, HostedProtocol, Part } from "./hosted.ts";
 import { replicationOf } from "./replica.ts";
@@ -45,7 +45,7 @@ export function hosted<Message extends AnyMessage, Entry extends Message, Delive
         isForLearner: timeSource && isRequestForExecutor,
         newInterference: () => newInterference(newMachine()),
       });
-      const part = { role: machine, backing: backingOf(definition, role, settings, machine, context) };
+      const part = { role: machine, consumer: consumerOf(definition, role, settings, machine, context) };
       if (seals === undefined) return part;
       if (signatures === undefined) throw new Error(`node ${node} has no keys`);
       return { ...part, sealing: { seals, signatures } };
@@ -53,29 +53,29 @@ export function hosted<Message extends AnyMessage, Entry extends Message, Delive
   };
 }
 
-type BackingOf<Message, Entry extends Message, Delivery> = NonNullable<Part<Message, Entry, Delivery>["backing"]>;
+type ConsumerOf<Message, Entry extends Message, Delivery> = NonNullable<Part<Message, Entry, Delivery>["consumer"]>;
 
-function backingOf<Message, Entry extends Message, Delivery, Settings>(
+function consumerOf<Message, Entry extends Message, Delivery, Settings>(
   { replicaOf, joiners }: ProtocolDefinition<Message, Entry, Delivery, Settings>,
   role: NodeRole,
   settings: Settings,
   machine: RoleMachine<Message, Entry, Delivery>,
   context: ActorContext,
-): BackingOf<Message, Entry, Delivery> {
+): ConsumerOf<Message, Entry, Delivery> {
   // These casts are safe if the definition has a `replicaOf`: then its learners are `ReplicatedLearner`s, and its
   // messages include these.
   if (role === "learner" && replicaOf !== undefined) {
     type Messages = Message | Request | Response | SnapshotPart;
     const learner = machine as unknown as ReplicatedLearner<Messages, Entry, ReplicaDelivery>;
     const replication = replicationOf<Message, Entry>(learner, context, replicaOf(settings));
-    return replication as unknown as BackingOf<Message, Entry, Delivery>;
+    return replication as unknown as ConsumerOf<Message, Entry, Delivery>;
   }
   if (role === "proposer" && replicaOf !== undefined && joiners !== undefined) {
-    const backing = (front: Front<AnyMessage, Entry, Delivery>) => ({
-      ...leavingBacking<Message, Entry>(context.removed, context.clockApart),
+    const consumer = (front: Front<AnyMessage, Entry, Delivery>) => ({
+      ...leavingConsumer<Message, Entry>(context.removed, context.clockApart),
       heard: timeProposer(front.send, context),
     });
-    return backing as unknown as BackingOf<Message, Entry, Delivery>;
+    return consumer as unknown as ConsumerOf<Message, Entry, Delivery>;
   }
   return () => nothingBehind;
 }

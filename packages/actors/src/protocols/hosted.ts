@@ -16,7 +16,7 @@ import type {
   Signatures,
 } from "@synod/protocol";
 import type { Joiners, ProtocolOptions, Service } from "@synod/protocol/internal";
-import type { Backing, Host, ReplicationOptions } from "@synod/driver";
+import type { Consumer, Host, ReplicationOptions } from "@synod/driver";
 import {
   entryCodec,
   RoleActor,
@@ -86,7 +86,7 @@ export interface ActorContext {
 /** A role, and the part that receives its results, if there is one. */
 export interface Part<Message, Entry extends Message, Delivery> {
   readonly role: RoleMachine<Message, Entry, Delivery>;
-  readonly backing?: (front: Front<Message, Entry, Delivery>) => Backing<Message, Entry, Delivery>;
+  readonly consumer?: (front: Front<Message, Entry, Delivery>) => Consumer<Message, Entry, Delivery>;
   /** For protocols with signatures: the parts of messages that are signed, and the keys. */
   readonly sealing?: { readonly seals: Seals<Message>; readonly signatures: Signatures };
 }

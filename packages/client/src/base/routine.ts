@@ -24,7 +24,7 @@ export class Wait {
 export type Routine<Result> = Generator<Wait, Result, void>;
 
 /** A routine that yields several results, like an async generator. */
-export type Telling<Told> = Generator<Wait | Told, void, void>;
+export type RoutineStream<Report> = Generator<Wait | Report, void, void>;
 
 /** Waits for a call that ends by calling one of two functions. Errors that it throws at once are thrown here. */
 export function* answerTo<Answer>(
@@ -92,9 +92,9 @@ export function promiseOf<Result>(routine: Routine<Result>): Promise<Result> {
 }
 
 /** The next report; undefined when there are no more. */
-export function* nextOf<Told>(telling: Telling<Told>): Routine<Told | undefined> {
+export function* nextOf<Report>(stream: RoutineStream<Report>): Routine<Report | undefined> {
   for (;;) {
-    const next = telling.next();
+    const next = stream.next();
     if (next.done === true) return undefined;
     if (!(next.value instanceof Wait)) return next.value;
     yield next.value;
@@ -110,19 +110,19 @@ function overOf(wait: Wait): Promise<void> {
   return new Promise((resolve) => wait.whenOver(resolve));
 }
 
-export function eachOf<Told>(telling: Telling<Told>): AsyncGenerator<Told, void, void> {
-  return eachAs(telling, (told) => told);
+export function eachOf<Report>(stream: RoutineStream<Report>): AsyncGenerator<Report, void, void> {
+  return eachAs(stream, (report) => report);
 }
 
 /** Converts each report, and gives none after the signal has fired. Nested async generators would cost several promises for each report. */
-export async function* eachAs<Told, Item>(
-  telling: Telling<Told>,
-  convert: (told: Told) => Item,
+export async function* eachAs<Report, Item>(
+  stream: RoutineStream<Report>,
+  convert: (report: Report) => Item,
   signal?: AbortSignal,
 ): AsyncGenerator<Item, void, void> {
   try {
     for (;;) {
-      const next = telling.next();
+      const next = stream.next();
       if (next.done === true) return;
       if (next.value instanceof Wait) {
         await overOf(next.value);
@@ -134,6 +134,6 @@ export async function* eachAs<Told, Item>(
       yield convert(next.value);
     }
   } finally {
-    telling.return();
+    stream.return();
   }
 }

@@ -62,7 +62,7 @@ export function* until<Machine extends MachineDefinition, Name extends keyof Mac
     reply.remaining === 0 ? undefined : readOutcome(reply),
   ];
   for (let known = nothingKnown; ;) {
-    const options = { ...lasting(signal), isPatient: known !== nothingKnown };
+    const options = { ...lasting(signal), isLongPoll: known !== nothingKnown };
     const [id, outcome] = yield* answerTo<ReturnType<typeof read>>((resolve, reject) =>
       session.submitQuery((writer) => encodeQuery(writer, call, known), read, resolve, reject, options),
     );

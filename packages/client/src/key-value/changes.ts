@@ -13,7 +13,7 @@ import { Cancelled, Closed } from "../errors.ts";
 import { withJson } from "../base/json.ts";
 import type { Known } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
-import { answerTo, eachAs, type Routine, type Telling } from "../base/routine.ts";
+import { answerTo, eachAs, type Routine, type RoutineStream } from "../base/routine.ts";
 import type { Session } from "../session/session.ts";
 import { keysOptions, type WithKeys } from "./requests.ts";
 
@@ -54,7 +54,7 @@ export function tellChanges(
   options: ChangesOptions,
   parts: ChangesParts,
   signal: AbortSignal,
-): Telling<RevisionChanges> {
+): RoutineStream<RevisionChanges> {
   return new Changes(options, parts).tell(signal);
 }
 
@@ -94,7 +94,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
     return leavable((signal) => eachAs(this.tell(signal), changesWithJson, signal), this.#options.signal);
   }
 
-  *tell(signal: AbortSignal): Telling<RevisionChanges> {
+  *tell(signal: AbortSignal): RoutineStream<RevisionChanges> {
     const { from = 0, progressMs = Infinity } = this.#options;
     const { revision: currentRevision, now } = this.#parts;
     try {
@@ -157,7 +157,7 @@ export class Changes implements AsyncIterable<RevisionChanges, undefined> {
             readHistory,
             (page) => resolve([page, !mayWait]),
             fail,
-            { ...lasting(over.signal), isPatient: mayWait },
+            { ...lasting(over.signal), isLongPoll: mayWait },
           );
         };
         ask(!isUrgent);

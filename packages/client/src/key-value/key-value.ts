@@ -23,7 +23,7 @@ import { requireWanted } from "../base/shared-call.ts";
 import type { Connection } from "../session/connection.ts";
 import { leavable } from "../base/leavable.ts";
 import { CoordinationClient } from "./coordination.ts";
-import { eachAs, type Telling } from "../base/routine.ts";
+import { eachAs, type RoutineStream } from "../base/routine.ts";
 import { appendLocked, casByRevision, casLocked, deleteLocked, putByTransaction } from "./locked-writes.ts";
 import { Collection } from "./collection.ts";
 import {
@@ -330,7 +330,7 @@ export class KeyValueClient extends CoordinationClient {
     );
   }
 
-  *#tellChanges(prefix: string | Uint8Array, options: WatchOptions): Telling<Told> {
+  *#tellChanges(prefix: string | Uint8Array, options: WatchOptions): RoutineStream<Told> {
     this.#connection.requireRevisions();
     yield* watch(this.#connection.session, prefix, options);
   }

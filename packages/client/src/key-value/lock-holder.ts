@@ -1,7 +1,7 @@
 /** Finds the holder of a lock. The queue still has a holder that has died, so a holder counts only once it has renewed its place. */
 import { lockCalls } from "@synod/store/internal";
 import { lasting } from "../base/admission.ts";
-import { nextOf, type Routine, type Telling } from "../base/routine.ts";
+import { nextOf, type Routine, type RoutineStream } from "../base/routine.ts";
 import { Cancelled, Closed } from "../errors.ts";
 import { LockQueue, type LockLink } from "./lock-queue.ts";
 import { minTtlMs } from "./tenure.ts";
@@ -24,7 +24,7 @@ export interface HolderOptions {
 }
 
 /** Reports the holder of a lock, and then each change of it. */
-export function* tellHolders(link: LockLink, name: string, signal?: AbortSignal): Telling<Holding> {
+export function* tellHolders(link: LockLink, name: string, signal?: AbortSignal): RoutineStream<Holding> {
   const { time } = link;
   const queue = new LockQueue(link, name);
   let last: { readonly renewal: number; readonly generation: number | undefined } | undefined;
@@ -55,7 +55,7 @@ export function* holderOf(link: LockLink, name: string, signal?: AbortSignal): R
 }
 
 /** The same as `tellHolders`, which ends when the client closes or the signal fires. */
-export function* tellHoldersUntil(link: LockLink, name: string, signal: AbortSignal): Telling<Holding> {
+export function* tellHoldersUntil(link: LockLink, name: string, signal: AbortSignal): RoutineStream<Holding> {
   try {
     yield* tellHolders(link, name, signal);
   } catch (failure) {

@@ -37,7 +37,7 @@ export class LockQueue {
     );
   }
 
-  query(write: Write, options: CallOptions & { readonly isPatient?: boolean }): Routine<LockReply> {
+  query(write: Write, options: CallOptions & { readonly isLongPoll?: boolean }): Routine<LockReply> {
     return answerTo((resolve, reject) => this.link.session.submitQuery(write, readLockReply, resolve, reject, options));
   }
 
@@ -62,7 +62,7 @@ export class LockQueue {
     const { time } = this.link;
     const over = abortedBy(signal);
     const stop = until === Infinity ? undefined : time.every(Math.max(1, until - time.now()), () => over.abort());
-    const [poll, options] = [lockCalls.look(this.name, id, seen), { ...lasting(over.signal), isPatient: true }];
+    const [poll, options] = [lockCalls.look(this.name, id, seen), { ...lasting(over.signal), isLongPoll: true }];
     try {
       while (!(yield* this.query(poll, options)).hasNews);
     } catch (failure) {

@@ -71,7 +71,7 @@ export class SessionStore implements ReplicatedStore {
   changes<Answer>(encode: Encode, decode: Decode<Answer>, options: WaitOptions<Answer>): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.#require(options);
-      const asking = { ...options, ...lasting(undefined), isPatient: true };
+      const asking = { ...options, ...lasting(undefined), isLongPoll: true };
       this.#connection.session.submitQuery(encode, decode, resolve, reject, asking);
     });
   }

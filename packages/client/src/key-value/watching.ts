@@ -9,7 +9,7 @@ import { behindAll } from "@synod/store/internal";
 import { byteString } from "@synod/wire/internal";
 import { lasting } from "../base/admission.ts";
 import { showValue } from "../base/numbers.ts";
-import { answerTo, nextOf, type Routine, type Telling } from "../base/routine.ts";
+import { answerTo, nextOf, type Routine, type RoutineStream } from "../base/routine.ts";
 import { encodeKey } from "../base/texts.ts";
 import { Cancelled, ChangesMissed, Closed } from "../errors.ts";
 import type { Session } from "../session/session.ts";
@@ -22,7 +22,7 @@ export type { Change, Told, WatchOptions } from "./watch-types.ts";
 type Asked = Pick<Session, "submitQuery">;
 type Written = Omit<Told, "revision"> & { readonly modRevision: number };
 
-export function* watch(session: Asked, prefix: string | Uint8Array, options: WatchOptions = {}): Telling<Told> {
+export function* watch(session: Asked, prefix: string | Uint8Array, options: WatchOptions = {}): RoutineStream<Told> {
   const { from, signal } = options;
   if (from !== undefined && !(Number.isSafeInteger(from) && from >= 0)) {
     throw new RangeError(`from: expected the revision of a change, got ${showValue(from)}`);
@@ -56,7 +56,7 @@ class Watching {
     this.#signal = signal;
   }
 
-  *withValues(): Telling<Told> {
+  *withValues(): RoutineStream<Told> {
     for (;;) {
       try {
         yield* this.#list();
@@ -67,7 +67,7 @@ class Watching {
     }
   }
 
-  *from(from: number): Telling<Told> {
+  *from(from: number): RoutineStream<Told> {
     const { revision } = yield* this.#page({ key: this.#range.key, countOnly: true });
     // Such a revision belongs to another store, for example one from before a restore. Writes up to it would be missed.
     if (from > revision + 1) throw new ChangesMissed({ from, reached: revision + 1 });
@@ -83,7 +83,7 @@ class Watching {
    * Reports the values, and which earlier keys are gone. Only the last report has a revision after the list. Before that one,
    * values that were reported already are left out: a slow reader would otherwise get the first page again and again.
    */
-  *#list(): Telling<Told> {
+  *#list(): RoutineStream<Told> {
     const known = (this.#known ??= new Map<string, number>());
     const gone = new Set(known.keys());
     const revision = this.#next;
@@ -111,7 +111,7 @@ class Watching {
     if (last !== undefined) yield this.#told(last, next);
   }
 
-  *#changes(): Telling<Told> {
+  *#changes(): RoutineStream<Told> {
     const parts = { session: this.#session, now: () => 0, revision: () => answerTo<number>((resolve) => resolve(0)) };
     const all = tellChanges({ ...this.#range, from: this.#next }, parts, this.#signal);
     for (let each = yield* nextOf(all); each !== undefined; each = yield* nextOf(all)) {

@@ -5,7 +5,7 @@
 import { encodeRange, readerOrderOf, readRangePage, StoreError } from "@synod/store/internal";
 import type { PageOf, PageQuery, PageRequest, RangePage, RangeReply } from "@synod/store/internal";
 import type { QueryOptions } from "../base/admission.ts";
-import { answerTo, nextOf, type Routine, type Telling } from "../base/routine.ts";
+import { answerTo, nextOf, type Routine, type RoutineStream } from "../base/routine.ts";
 import type { Session } from "../session/session.ts";
 
 /** How often the client starts a range again if its revision is compacted while the client reads it. */
@@ -49,7 +49,7 @@ export function mayReadAgain(request: PageRequest, failure: unknown, readings: n
   return failure instanceof StoreError && failure.reason === "compacted" && !request.revision && readings < maxReadings;
 }
 
-function* joinPages(pages: Telling<RangePage>): Routine<RangeReply> {
+function* joinPages(pages: RoutineStream<RangePage>): Routine<RangeReply> {
   const records: RangePage["records"][number][] = [];
   for (;;) {
     const { endsEarly, ...reply } = yield* nextPage(pages);
@@ -59,14 +59,14 @@ function* joinPages(pages: Telling<RangePage>): Routine<RangeReply> {
   }
 }
 
-function* nextPage<Page>(pages: Telling<Page>): Routine<Page> {
+function* nextPage<Page>(pages: RoutineStream<Page>): Routine<Page> {
   const page = yield* nextOf(pages);
   if (page === undefined) throw new TypeError("a range ended without its last page");
   return page;
 }
 
 /** The pages of a range. Each has the `revision` and the `count` of the first one. */
-export function* tellPages<Page extends AnyPage>(request: PageRequest, readPage: ReadPage<Page>): Telling<Page> {
+export function* tellPages<Page extends AnyPage>(request: PageRequest, readPage: ReadPage<Page>): RoutineStream<Page> {
   const first = yield* request.isContinued === true ? readLaterPage(request, readPage) : readPage(request, true);
   const revision = request.revision || first.revision;
   const isByKey = request.order === undefined || (request.order.by === "key" && request.order.descending !== true);

@@ -73,7 +73,7 @@ export class MachineCalls {
         const write = (call: ByteWriter): void => encodeQuery(call, { machine, version, name, input }, known);
         const news = await this.#session.query(write, readNews, {
           ...lasting(signal),
-          isPatient: known !== nothingKnown,
+          isLongPoll: known !== nothingKnown,
         });
         if (news !== undefined) yield news.answer;
       }

@@ -76,7 +76,7 @@ export class Batch implements ReplyVisitor {
   /** For queries that a replica answers, how old the answers may be in milliseconds. */
   staleMs: number | undefined;
   /** For queries that are answered only when there is something new. */
-  isPatient = false;
+  isLongPoll = false;
   /** The answers so far, if the protocol needs several equal ones. */
   witnesses: Witnesses | undefined;
 
@@ -316,7 +316,7 @@ export class Intake {
     this.#end();
     const newer = this.#batches.splice(0);
     // A replica may run only one slow query of a read before other reads. So long polls are halved, or the last would wait for long.
-    const half = read.isPatient ? read.open >> 1 : -1;
+    const half = read.isLongPoll ? read.open >> 1 : -1;
     for (const [index, query] of queriesOf(read.bytes).entries()) {
       if (!read.isOpen(index)) continue;
       const batch = this.#write((writer) => writer.raw(query));

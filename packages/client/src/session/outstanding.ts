@@ -22,7 +22,7 @@ export type Retried = Pick<
   | "timesUnanswered"
   | "learner"
   | "staleMs"
-  | "isPatient"
+  | "isLongPoll"
   | "witnesses"
 >;
 
@@ -76,7 +76,7 @@ export function awaitAnswer(retried: Retried, now: number, sizeBytes?: number): 
 
 /** How long a client waits for an answer before it sends a request again. */
 export function waitMsOf(
-  retried: Pick<Retried, "isPatient" | "timesSent" | "timesUnanswered">,
+  retried: Pick<Retried, "isLongPoll" | "timesSent" | "timesUnanswered">,
   sizeBytes?: number,
 ): number {
   const moreMs = largeMs * retried.timesSent * Math.floor((sizeBytes ?? 0) / largeBytes);
@@ -85,8 +85,8 @@ export function waitMsOf(
 }
 
 /** This query may wait on purpose, so silence does not mean that the node is down. */
-export function isAwaited({ isPatient, timesSent }: Pick<Retried, "isPatient" | "timesSent">): boolean {
-  return isPatient && timesSent === 1;
+export function isAwaited({ isLongPoll, timesSent }: Pick<Retried, "isLongPoll" | "timesSent">): boolean {
+  return isLongPoll && timesSent === 1;
 }
 
 /**
@@ -159,7 +159,7 @@ export class Outstanding {
   /** The number of reads without those that may wait on purpose. */
   get questions(): number {
     let count = 0;
-    for (const { isPatient } of this.reads.values()) if (!isPatient) count += 1;
+    for (const { isLongPoll } of this.reads.values()) if (!isLongPoll) count += 1;
     return count;
   }
 
@@ -173,7 +173,7 @@ export class Outstanding {
   /** How many of the questions accept older answers. */
   get staleQuestions(): number {
     let count = 0;
-    for (const { isPatient, staleMs = 0 } of this.reads.values()) if (!isPatient && staleMs > 0) count += 1;
+    for (const { isLongPoll, staleMs = 0 } of this.reads.values()) if (!isLongPoll && staleMs > 0) count += 1;
     return count;
   }
 
@@ -216,15 +216,15 @@ export class Outstanding {
    * Whether the read goes to a replica. If the replica does not answer in time, the leader does. A read that accepts older answers
    * may need no majority, so it goes to replicas and to the leader in turns.
    */
-  asksReplica({ staleMs, timesSent, isPatient }: Retried): boolean {
+  asksReplica({ staleMs, timesSent, isLongPoll }: Retried): boolean {
     if (!this.#hasReplicas || staleMs === undefined) return false;
-    if (isPatient) return timesSent <= 2;
+    if (isLongPoll) return timesSent <= 2;
     return staleMs === 0 ? timesSent <= 1 : timesSent % 2 === 1;
   }
 
   /** Whether the batch is repeated together with another one. A stale read is not, because its replica would then never be late. */
   followsOthers(batch: Batch): boolean {
-    const isStaleRead = (batch.staleMs ?? 0) > 0 && !batch.isPatient && this.asksReplica(batch);
+    const isStaleRead = (batch.staleMs ?? 0) > 0 && !batch.isLongPoll && this.asksReplica(batch);
     return !isStaleRead && !this.needsEmptyRead(batch);
   }
 
@@ -310,7 +310,7 @@ export class Outstanding {
 
 /** The state of a request before its first attempt. */
 function newRetried(sentAt: number): Retried {
-  const never = { staleMs: undefined, isPatient: false, witnesses: undefined };
+  const never = { staleMs: undefined, isLongPoll: false, witnesses: undefined };
   return {
     ticket: 0,
     sentAt,

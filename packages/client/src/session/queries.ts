@@ -21,21 +21,21 @@ export interface Asking extends QueryOptions {
    * The query is answered when there is something new, and from time to time otherwise. Other queries do not wait for
    * it.
    */
-  readonly isPatient?: boolean;
+  readonly isLongPoll?: boolean;
 }
 
 /**
  * How many waiting queries are sent together. A write that concerns one of them answers all of them, and they are sent
  * again. Separately, each would be repeated every second.
  */
-const patientTogether = 32;
+const longPollsTogether = 32;
 /** The replica's state may be this old. A replica that was cut off for longer does not answer. */
-const patientStaleMs = 5000;
+const longPollStaleMs = 5000;
 
 export class Queries {
   readonly #linearizable: Intake;
   readonly #stale: Intake;
-  readonly #patient: Intake;
+  readonly #longPolls: Intake;
   readonly intakes: readonly Intake[];
   /** The intakes that take turns. The one that has sent last is at the end. */
   #order: readonly Intake[];
@@ -46,9 +46,9 @@ export class Queries {
   constructor(options: IntakeRules) {
     this.#linearizable = new Intake(QueryWriter, options, this.waiting);
     this.#stale = new Intake(QueryWriter, options, this.waiting);
-    this.#patient = new Intake(QueryWriter, { ...options, mostCalls: patientTogether }, this.waiting);
+    this.#longPolls = new Intake(QueryWriter, { ...options, mostCalls: longPollsTogether }, this.waiting);
     this.#order = [this.#linearizable, this.#stale];
-    this.intakes = [...this.#order, this.#patient];
+    this.intakes = [...this.#order, this.#longPolls];
   }
 
   /** Whether a query that was not sent passes its deadline before the next rare tick. */
@@ -66,8 +66,8 @@ export class Queries {
   ): void {
     this.isEmpty = false;
     const staleMs = options?.staleMs || Number.isNaN(options?.staleMs) ? amountOf("staleMs", options?.staleMs) : 0;
-    const isPatient = options?.isPatient === true;
-    if (isPatient) return void this.#patient.submit(encode, decode, resolve, reject, options);
+    const isLongPoll = options?.isLongPoll === true;
+    if (isLongPoll) return void this.#longPolls.submit(encode, decode, resolve, reject, options);
     if (staleMs < 1) return void this.#linearizable.submit(encode, decode, resolve, reject, options);
     const batch = this.#stale.submit(encode, decode, resolve, reject, options);
     batch.staleMs = Math.min(batch.staleMs ?? anyAgeMs, Math.floor(staleMs));
@@ -81,7 +81,7 @@ export class Queries {
       if (intake !== this.#order.at(-1)) this.#order = [...this.#order.filter((each) => each !== intake), intake];
       return batch;
     }
-    const batch = this.#takePatient(now);
+    const batch = this.#takeLongPolls(now);
     if (hasRoom && hasStaleRoom) this.isEmpty = batch === undefined;
     return batch;
   }
@@ -90,7 +90,7 @@ export class Queries {
   askAgain(read: Batch, now: number): void {
     this.isEmpty = false;
     const intake = (read.staleMs ?? 0) > 0 ? this.#stale : this.#linearizable;
-    (read.isPatient ? this.#patient : intake).askAgain(read, now);
+    (read.isLongPoll ? this.#longPolls : intake).askAgain(read, now);
   }
 
   /** Fails queries that passed their deadline before they were sent. */
@@ -102,11 +102,11 @@ export class Queries {
     for (const intake of this.intakes) intake.close();
   }
 
-  #takePatient(now: number): Batch | undefined {
-    const batch = this.#patient.take(now);
+  #takeLongPolls(now: number): Batch | undefined {
+    const batch = this.#longPolls.take(now);
     if (batch === undefined) return undefined;
-    batch.isPatient = true;
-    batch.staleMs = patientStaleMs;
+    batch.isLongPoll = true;
+    batch.staleMs = longPollStaleMs;
     return batch;
   }
 }

@@ -315,7 +315,7 @@ export class Session implements HostedActor<ServiceMessage> {
     // A replica that must answer gets the read index itself, which saves a round trip.
     if (this.#options.learner !== undefined && !this.#target.staysAtLeader) batch.staleMs ??= 0;
     // The leader confirms each poll of a subscription, so its answers never go back.
-    if (batch.isPatient && this.#target.staysAtLeader) batch.staleMs = undefined;
+    if (batch.isLongPoll && this.#target.staysAtLeader) batch.staleMs = undefined;
     // A repeated read keeps its number, because an answer to an earlier attempt is also recent enough.
     if (batch.sequence === 0) {
       batch.sequence = batch.ticket;
@@ -323,7 +323,7 @@ export class Session implements HostedActor<ServiceMessage> {
     }
     this.#sent.reads.set(batch.sequence, batch);
     const { bytes: query } = batch;
-    numberRead(query, batch.sequence, batch.isPatient && batch.timesSent > 1);
+    numberRead(query, batch.sequence, batch.isLongPoll && batch.timesSent > 1);
     if (this.#sent.asksReplica(batch)) {
       const stale = { kind: "StaleRead", sequence: batch.ticket, staleMs: batch.staleMs ?? 0, query } as const;
       const replica = batch.staleMs === anyAgeMs ? this.#target.anyAgeReplica(now) : this.#target.replica;

@@ -31,7 +31,7 @@ export class TestSession {
     void this.#intakes.commands.submit(encode, decode, resolve, reject, options);
 
   readonly submitQuery: Session["submitQuery"] = (encode, decode, resolve, reject, options) => {
-    this.#intakes.queries.submit(encode, decode, resolve, reject, options).isPatient = options?.isPatient === true;
+    this.#intakes.queries.submit(encode, decode, resolve, reject, options).isLongPoll = options?.isLongPoll === true;
   };
 
   readonly command: Session["command"] = (encode, decode, options) =>
@@ -101,7 +101,7 @@ export class TestSession {
       refused: batch.refused.bind(batch),
       reply: (index, answer) => {
         const { offset } = answer;
-        if (batch.isPatient && readQueryReply(answer).outcome.length === 0) return void this.#polls.push(batch);
+        if (batch.isLongPoll && readQueryReply(answer).outcome.length === 0) return void this.#polls.push(batch);
         answer.offset = offset;
         batch.reply(index, answer);
       },

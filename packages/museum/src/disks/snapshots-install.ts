@@ -1,7 +1,7 @@
 /**
  * Bugs of a replica that takes a snapshot from another node.
  */
-import { Replication, splitMemberships, type Backing } from "@synod/driver/internal";
+import { Replication, splitMemberships, type Consumer } from "@synod/driver/internal";
 import type { RoleStatus } from "@synod/protocol";
 import type * as multi from "@synod/protocol/internal/multi";
 import { PatchedRole, rewrite } from "@synod/stage/internal";
@@ -66,7 +66,7 @@ function isWhole({ offset, sizeBytes, bytes }: Pick<multi.SnapshotPart, "offset"
 }
 
 /** Installs every whole snapshot that comes. */
-class EagerReplication implements Backing<multi.Message, multi.Entry, multi.Delivery> {
+class EagerReplication implements Consumer<multi.Message, multi.Entry, multi.Delivery> {
   readonly #options: MultiReplicationOptions;
   readonly #real: Replication<multi.Message, multi.Entry>;
 

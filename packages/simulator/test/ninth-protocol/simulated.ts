@@ -9,7 +9,7 @@ import { requireMemory, type Cast, type Setting, type SimulatedProtocol } from "
 import { Acceptor } from "./acceptor.ts";
 import { Learner, type LearnerOptions } from "./learner.ts";
 import { asEntry, layout, type Delivery, type Entry, type Message } from "./messages.ts";
-import { UnanimousPerson } from "./person.ts";
+import { UnanimousCaller } from "./caller.ts";
 import { Proposer } from "./proposer.ts";
 import { rolesOf, type UnanimousRole } from "./roles.ts";
 import { UnanimousWatcher } from "./watcher.ts";
@@ -70,7 +70,7 @@ function castOf(setting: Setting, { spareNodes, learner }: UnanimousParts): Cast
           return noSuchRole(role);
       }
     },
-    backing: (_role, { address }) =>
+    consumer: (_role, { address }) =>
       roleOf(address) === "learner"
         ? () => ({ recover: () => 0, deliver: () => undefined, status: () => ({}), close: () => undefined })
         : undefined,
@@ -79,7 +79,7 @@ function castOf(setting: Setting, { spareNodes, learner }: UnanimousParts): Cast
       requireMemory(life, folder);
       return new FileLog(folder, showAddress(life.address), life.files);
     },
-    newPerson: (surroundings) => new UnanimousPerson(surroundings),
+    newCaller: (surroundings) => new UnanimousCaller(surroundings),
     unsettled(isUp) {
       const behind = watcher.behind(nodes, isUp);
       return behind.length === 0 ? undefined : `${behind.map(showAddress).join(", ")} has not learned the value`;

@@ -7,12 +7,12 @@ import type { Randomness } from "../base/randomness.ts";
 import type { Fault, FaultKind, Part, Trigger } from "./fault.ts";
 
 /** The situations of a protocol for which faults can wait, each with the roles in it that a fault can affect. */
-export type Delicate = Readonly<Record<string, readonly Part[]>>;
+export type FaultPoints = Readonly<Record<string, readonly Part[]>>;
 
 export interface CornerCasesSetting {
   /** The kinds of faults that may be used. */
   readonly kinds: readonly FaultKind[];
-  readonly delicate: Delicate;
+  readonly faultPoints: FaultPoints;
   readonly nodes: readonly number[];
   /** The duration of the phase with faults. */
   readonly microseconds: number;
@@ -31,9 +31,9 @@ const momentary = { microseconds: 0, nodes: [], amount: 0 };
 const failures = ["partition", "one-way", "node-crash", "node-kill", "pause", "disk-stall"];
 
 /** A node fails exactly when its role matters. */
-const failureAtOnce: DrawCase = (randomness, { kinds, delicate, nodes, microseconds }) => {
+const failureAtOnce: DrawCase = (randomness, { kinds, faultPoints, nodes, microseconds }) => {
   const able = kinds.filter(({ name }) => failures.includes(name));
-  const situations = Object.entries(delicate);
+  const situations = Object.entries(faultPoints);
   if (able.length === 0 || situations.length === 0) return [];
   const kind = randomness.pick(able);
   const [reached, parts] = randomness.pick(situations);
@@ -47,8 +47,8 @@ const failureAtOnce: DrawCase = (randomness, { kinds, delicate, nodes, microseco
  * A leader is cut off. Its slow clock says that its lease is still valid, while the fast clocks of the others say that
  * it has ended.
  */
-const leaseAtItsLimit: DrawCase = (randomness, { delicate, microseconds }) => {
-  if (delicate["leased-leaders"] === undefined) return [];
+const leaseAtItsLimit: DrawCase = (randomness, { faultPoints, microseconds }) => {
+  if (faultPoints["leased-leaders"] === undefined) return [];
   const at = randomness.integer(0, Math.floor(microseconds / 2));
   const trigger: Trigger = { reached: "leased-leaders", after: 1, part: "leader" };
   const later = { ...trigger, after: randomness.integer(100, 1500) * ms };
@@ -68,8 +68,8 @@ function lateAnswers(randomness: Randomness, at: number, trigger: Trigger): read
 }
 
 /** Messages from or to a leader arrive after another election. */
-const oldLeaderReturns: DrawCase = (randomness, { delicate, microseconds }) => {
-  if (delicate["leader-changes"] === undefined) return [];
+const oldLeaderReturns: DrawCase = (randomness, { faultPoints, microseconds }) => {
+  if (faultPoints["leader-changes"] === undefined) return [];
   const trigger: Trigger = { reached: "leader-changes", after: randomness.integer(1, 1000) * ms, part: "leader" };
   const late = { ...momentary, name: "late-frames", microseconds: 2 * microsecondsPerSecond, trigger };
   return [
@@ -80,8 +80,8 @@ const oldLeaderReturns: DrawCase = (randomness, { delicate, microseconds }) => {
 /**
  * A leader hears nobody, stops leading, and may be elected again, while copies of old answers are still on their way.
  */
-const electedAgain: DrawCase = (randomness, { delicate, microseconds }) => {
-  if (delicate["leader-changes"] === undefined) return [];
+const electedAgain: DrawCase = (randomness, { faultPoints, microseconds }) => {
+  if (faultPoints["leader-changes"] === undefined) return [];
   const trigger: Trigger = { reached: "leader-changes", after: randomness.integer(200, 1000) * ms, part: "leader" };
   const deaf = { ...momentary, name: "late-frames", microseconds: randomness.integer(100, 500) * ms, amount: 1 };
   return [
@@ -103,8 +103,8 @@ const returnAmongStrangers: DrawCase = (randomness, { nodes, microseconds, membe
 };
 
 /** One node has just left, and then the last node that has all chosen values is lost. */
-const lossOfTheLastHolder: DrawCase = (randomness, { delicate, microseconds, membersChange }) => {
-  if (!membersChange || delicate["members-removed"] === undefined) return [];
+const lossOfTheLastHolder: DrawCase = (randomness, { faultPoints, microseconds, membersChange }) => {
+  if (!membersChange || faultPoints["members-removed"] === undefined) return [];
   const trigger: Trigger = { reached: "members-removed", after: randomness.integer(1, 90 * ms), part: "holder" };
   const name = randomness.pick(["disk-lost", "disk-lost", "partition", "node-crash"]);
   const at = randomness.integer(0, Math.floor(microseconds / 2));
@@ -147,8 +147,8 @@ const learnerProcess = 2;
  * The messages of an old leader are the first that reach an acceptor after its restart. They wait until an acceptor restarts,
  * and that is the acceptor of the next leader, which has just promised its ballot.
  */
-const oldLeaderAtARestart: DrawCase = (randomness, { delicate }) => {
-  if (delicate["leader-changes"] === undefined) return [];
+const oldLeaderAtARestart: DrawCase = (randomness, { faultPoints }) => {
+  if (faultPoints["leader-changes"] === undefined) return [];
   const late = { ...momentary, name: "late-frames", microseconds: 3 * microsecondsPerSecond, until: "restarts", at: 0 };
   const crash = { ...momentary, name: "role-crash", amount: acceptorProcess, at: 0 };
   const after = randomness.integer(1, 100) * ms;
@@ -176,8 +176,8 @@ const learnersBehindAtAChange: DrawCase = (randomness, { nodes, microseconds, me
 };
 
 /** The leader fails when new members are chosen, before it or anybody else has learned of it. */
-const failureWithinAChange: DrawCase = (randomness, { delicate, microseconds, membersChange }) => {
-  if (!membersChange || delicate["memberships-chosen"] === undefined) return [];
+const failureWithinAChange: DrawCase = (randomness, { faultPoints, microseconds, membersChange }) => {
+  if (!membersChange || faultPoints["memberships-chosen"] === undefined) return [];
   const at = randomness.integer(0, Math.floor(microseconds / 2));
   const trigger: Trigger = { reached: "memberships-chosen", after: randomness.integer(1, 100), part: "leader" };
   const name = randomness.pick(["node-kill", "partition"]);
@@ -188,9 +188,9 @@ const failureWithinAChange: DrawCase = (randomness, { delicate, microseconds, me
 };
 
 /** A disk is lost between the proposal of new members and the end of the change. */
-const lossWithinAChange: DrawCase = (randomness, { delicate, microseconds, membersChange }) => {
+const lossWithinAChange: DrawCase = (randomness, { faultPoints, microseconds, membersChange }) => {
   const reached = randomness.pick(["memberships-proposed", "memberships-chosen"]);
-  if (!membersChange || delicate[reached] === undefined) return [];
+  if (!membersChange || faultPoints[reached] === undefined) return [];
   const at = randomness.integer(0, Math.floor(microseconds / 2));
   const part = randomness.pick<Part>(["leader", "holder", "newest-member"]);
   const trigger = { reached, after: randomness.integer(1, randomness.pick(delays)), part };

@@ -1,4 +1,4 @@
-/** Suggests names that a person may have meant. */
+/** Suggests names that a caller may have meant. */
 import distance from "damerau-levenshtein";
 
 /**

@@ -4,11 +4,11 @@
  */
 import { both, command, run, ScheduleLoop, WorkerLoop, type Routine } from "@synod/client/internal/routines";
 import { schedules, type TakenJob } from "@synod/machines/internal";
-import { JobPerson, queueName, type JobPersonOptions } from "./job-person.ts";
+import { JobCaller, queueName, type JobCallerOptions } from "./job-caller.ts";
 import type { Handling } from "./queue-checker.ts";
 import type { ScheduleChecker } from "./schedule-checker.ts";
 
-export interface InstanceOptions extends JobPersonOptions {
+export interface InstanceOptions extends JobCallerOptions {
   readonly schedule: ScheduleChecker;
   readonly everyMs: number;
   readonly report: (checker: string, message: string) => void;
@@ -20,7 +20,7 @@ const timeoutMs = { least: 400, most: 1200 };
 const wakingMs = 30;
 const ignore = (): void => undefined;
 
-export class Instance extends JobPerson {
+export class Instance extends JobCaller {
   readonly #options: InstanceOptions;
   #worker: WorkerLoop | undefined;
   #schedule: ScheduleLoop | undefined;

@@ -7,9 +7,9 @@ import { Executions } from "../machines/executions.ts";
 import { hostingCast, type HostingCast, type HostingParts } from "../machines/hosting.ts";
 import type { Setting } from "../protocol.ts";
 import { accessOf } from "../protocols/multi/multi.ts";
-import { DeadlinePerson } from "./deadline-person.ts";
+import { DeadlineCaller } from "./deadline-caller.ts";
 import { Instance } from "./instance.ts";
-import type { JobPersonOptions } from "./job-person.ts";
+import type { JobCallerOptions } from "./job-caller.ts";
 import { Producer } from "./producer.ts";
 import { QueueChecker } from "./queue-checker.ts";
 import { ScheduleChecker } from "./schedule-checker.ts";
@@ -30,7 +30,7 @@ export function jobCast(
   const { report } = setting;
   const randomness = setting.randomness.stream("job-cast");
   const now = (): number => startMs + setting.now() / microsecondsPerMillisecond;
-  let watched: JobPersonOptions["watched"] = (session) => session;
+  let watched: JobCallerOptions["watched"] = (session) => session;
   // A queue cannot do without its timers.
   const aborts = new Aborts(setting, () => false);
   const cast = hostingCast(
@@ -59,9 +59,9 @@ export function jobCast(
     ...cast,
     people: 2 + randomness.integer(2, 3),
     // A run that is shrunk to one client has an instance, because no job would end without one.
-    newPerson(surroundings) {
+    newCaller(surroundings) {
       const options = { ...shared, surroundings, askReplica: surroundings.send };
-      if (++made === 3) return new DeadlinePerson({ ...options, report, skewMs });
+      if (++made === 3) return new DeadlineCaller({ ...options, report, skewMs });
       return made === 2
         ? (producer = new Producer(options))
         : aborts.endingWith(new Instance({ ...options, schedule, everyMs, report }));

@@ -1,7 +1,7 @@
 /** A client that adds jobs, some with delays and some with the ids of others. At the end, it waits until the queue is empty. */
 import { command, run, until, type Routine } from "@synod/client/internal/routines";
 import { jobLimits, queues } from "@synod/machines/internal";
-import { JobPerson, queueName as queue, type JobPersonOptions } from "./job-person.ts";
+import { JobCaller, queueName as queue, type JobCallerOptions } from "./job-caller.ts";
 import type { Addition } from "./queue-checker.ts";
 
 const never = new AbortController().signal;
@@ -10,17 +10,17 @@ const limits = { keepIdMs: 86_400_000, maxJobs: jobLimits.jobs, maxBytes: jobLim
 /** The number of jobs in a run stays small, so that the workers can finish them soon after the faults. */
 const maxJobs = 30;
 
-export class Producer extends JobPerson {
+export class Producer extends JobCaller {
   /** The number of attempts of each dead letter by its data; undefined until no other job is left. */
   dead: ReadonlyMap<string, number> | undefined;
-  readonly #options: JobPersonOptions;
+  readonly #options: JobCallerOptions;
   #hasBegun = false;
   #added = 0;
   #unanswered = 0;
   /** Calls fail if their session expires. */
   #failed = 0;
 
-  constructor(options: JobPersonOptions) {
+  constructor(options: JobCallerOptions) {
     super(options);
     this.#options = options;
   }

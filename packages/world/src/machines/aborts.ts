@@ -1,6 +1,6 @@
 /** Ends executors during their turns, as a call does that takes too long or too much memory. */
 import { stepKind, type Abort, type Step } from "@synod/machines/internal";
-import type { Person, Setting } from "../protocol.ts";
+import type { Caller, Setting } from "../protocol.ts";
 import type { CodeRun } from "./simulated-executor.ts";
 
 /** The probability that a turn with commands or timers is the last one of its executor. */
@@ -36,13 +36,13 @@ export class Aborts {
   };
 
   /** A client is told when the faults have ended. So have the aborts then. */
-  endingWith<Message>(person: Person<Message>): Person<Message> {
-    const finish = person.finish.bind(person);
-    person.finish = () => {
+  endingWith<Message>(caller: Caller<Message>): Caller<Message> {
+    const finish = caller.finish.bind(caller);
+    caller.finish = () => {
       this.#areOver = true;
       finish();
     };
-    return person;
+    return caller;
   }
 
   /** Whether a step was blamed for the end of an executor. */

@@ -67,10 +67,10 @@ export function hostingCast(setting: Setting, hosting: Hosting): HostingCast {
       cast.finalCheck(history);
       nodes.finish();
     },
-    backing(role, life) {
-      const backing = cast.backing(role, life);
-      if (backing === undefined || roleOf(life.address) !== "proposer") return backing;
-      return (front) => ({ ...backing(front), heard: nodes.timeProposer(life, front.send) });
+    consumer(role, life) {
+      const consumer = cast.consumer(role, life);
+      if (consumer === undefined || roleOf(life.address) !== "proposer") return consumer;
+      return (front) => ({ ...consumer(front), heard: nodes.timeProposer(life, front.send) });
     },
   };
 }

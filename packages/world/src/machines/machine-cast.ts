@@ -55,8 +55,8 @@ export function machineCast(setting: Setting, parts: Partial<HostingParts> = {})
     ...cast,
     people: cast.people + randomness.integer(0, 2),
     plannedFaults: upgrade.restarts(),
-    newPerson(surroundings) {
-      if (++made <= cast.people) return aborts.endingWith(cast.newPerson(surroundings));
+    newCaller(surroundings) {
+      if (++made <= cast.people) return aborts.endingWith(cast.newCaller(surroundings));
       const options = {
         surroundings,
         access: accessOf(members, setting),

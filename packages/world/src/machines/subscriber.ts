@@ -4,15 +4,15 @@ import { answerTo, pause, run, type Routine } from "@synod/client/internal/routi
 import { encodeQuery, nothingKnown, readOutcome, type MachineCall } from "@synod/machines/internal";
 import { ByteWriter, type ByteReader } from "@synod/wire";
 import type { Setting } from "../protocol.ts";
-import { ProcessPerson, type ProcessPersonOptions } from "../protocols/stores/process-person.ts";
+import { ProcessCaller, type ProcessCallerOptions } from "../protocols/stores/process-caller.ts";
 import type { Executions } from "./executions.ts";
 
-export interface SubscriberOptions extends ProcessPersonOptions, Pick<Setting, "report" | "reached"> {
+export interface SubscriberOptions extends ProcessCallerOptions, Pick<Setting, "report" | "reached"> {
   readonly query: MachineCall;
   readonly statesOf: Executions["statesOf"];
 }
 
-export class Subscriber extends ProcessPerson {
+export class Subscriber extends ProcessCaller {
   /** The last one that it has got. */
   answer: unknown;
   readonly #options: SubscriberOptions;
@@ -56,7 +56,7 @@ export class Subscriber extends ProcessPerson {
     for (;;) {
       const query = new ByteWriter(64);
       encodeQuery(query, this.#options.query, this.#known);
-      const options = { deadlineMs: Infinity, isPatient: this.#known !== nothingKnown };
+      const options = { deadlineMs: Infinity, isLongPoll: this.#known !== nothingKnown };
       const read = (reply: ByteReader): void => this.#read(query.view(), reply);
       yield* answerTo((...settle) => session.submitQuery((call) => call.raw(query.view()), read, ...settle, options));
       if (this.surroundings.randomness.chance(0.5)) yield* pause(this.process, 30, undefined);

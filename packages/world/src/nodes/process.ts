@@ -7,7 +7,7 @@
  */
 import { addressOf, nodeOf, roleOf, tickMilliseconds } from "@synod/protocol";
 import type { Address, NodeRole, Signatures } from "@synod/protocol";
-import { Host, Sleep, type Backing, type HostedActor, type Patience } from "@synod/driver";
+import { Host, Sleep, type Consumer, type HostedActor, type Patience } from "@synod/driver";
 import { entryCodec, RoleActor, type EntryCodec, type RoleRecovered } from "@synod/driver/internal";
 import type { StorageError } from "@synod/storage";
 import type { Endpoint, TakeFrame, Transport } from "@synod/transports";
@@ -305,7 +305,7 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
     };
     watcher.begins(address, number);
     const machine = cast.newRole(role, this.node, life);
-    const backing = cast.backing(machine, life);
+    const consumer = cast.consumer(machine, life);
     return new RoleActor<Message, Entry, Delivery>({
       address,
       role: machine,
@@ -318,7 +318,7 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
       unreadable: () => undefined,
       segmentBytes: cast.segmentBytes,
       sealing: protocol.seals && { seals: protocol.seals, signatures: this.#signer(number) },
-      backing: backing && ((front) => watchedBacking(backing(front), address, watcher)),
+      consumer: consumer && ((front) => watchedConsumer(consumer(front), address, watcher)),
     });
   }
 
@@ -371,23 +371,23 @@ function watchedCodec<Entry>(codec: EntryCodec<Entry>, recovered: (entry: Entry)
   };
 }
 
-function watchedBacking<Message, Entry, Delivery>(
-  backing: Backing<Message, Entry, Delivery>,
+function watchedConsumer<Message, Entry, Delivery>(
+  consumer: Consumer<Message, Entry, Delivery>,
   address: Address,
   watcher: Watcher<Message, Entry, Delivery>,
-): Backing<Message, Entry, Delivery> {
+): Consumer<Message, Entry, Delivery> {
   return {
-    tick: backing.tick,
-    heard: backing.heard,
-    recover: () => backing.recover(),
+    tick: consumer.tick,
+    heard: consumer.heard,
+    recover: () => consumer.recover(),
     get damage() {
-      return backing.damage;
+      return consumer.damage;
     },
     deliver(delivery, out) {
       watcher.delivered(address, delivery);
-      backing.deliver(delivery, out);
+      consumer.deliver(delivery, out);
     },
-    status: () => backing.status(),
-    close: () => backing.close(),
+    status: () => consumer.status(),
+    close: () => consumer.close(),
   };
 }

@@ -1,6 +1,6 @@
 /** The public names, and those that only Synod's own packages use, which may change in any release. */
 export * from "./index.ts";
-export { decreeModel } from "./basic/person.ts";
+export { decreeModel } from "./basic/caller.ts";
 export * from "./basic/basic.ts";
 export * from "./byzantine/byzantine.ts";
 export * from "./commit/paxos-commit.ts";

@@ -5,7 +5,7 @@
 import { nodeOf, type Address } from "@synod/protocol";
 import type { Course, Stretches } from "../course.ts";
 import { usualPace } from "../nodes/pace.ts";
-import type { Cast, Person } from "../protocol.ts";
+import type { Cast, Caller } from "../protocol.ts";
 
 const { tickMicroseconds } = usualPace;
 /**
@@ -16,7 +16,7 @@ const lookedAtTicks = 5;
 
 /** The participants that must finish. */
 export interface Restless {
-  readonly people: readonly Pick<Person<never>, "satisfied" | "waitsFor">[];
+  readonly people: readonly Pick<Caller<never>, "satisfied" | "waitsFor">[];
   /** The nodes, by number. */
   readonly victims: ReadonlyMap<number, { readonly disk: { readonly isStalled: boolean } }>;
   isDue(address: Address): boolean;

@@ -128,7 +128,7 @@ export function drawSchedule<Message extends { readonly kind: string }, Entry ex
   microseconds: number,
   { changes, cornerCases, isMild }: Aims,
 ): readonly Fault[] {
-  const { nodes, laterNodes = [], leaderNodes, liars = [], newAdministrator, delicate = {} } = cast;
+  const { nodes, laterNodes = [], leaderNodes, liars = [], newAdministrator, faultPoints = {} } = cast;
   if (isMild) return drawMildFaults(randomness.stream("faults"), cast.spareNodes, microseconds);
   const kinds = faultsOfRun(faults ?? ["all"], liars.length > 0).filter(({ group }) => group !== "members");
   const others = drawFaults(randomness.stream("faults"), {
@@ -141,6 +141,12 @@ export function drawSchedule<Message extends { readonly kind: string }, Entry ex
   const hasChanges = changes !== undefined && newAdministrator !== undefined;
   const timed = hasChanges ? [...others, ...drawChanges(changes, microseconds, others.length)] : others;
   if (!cornerCases) return timed;
-  const setting = { kinds: cornerKinds(faults ?? ["all"]), delicate, nodes, microseconds, membersChange: hasChanges };
+  const setting = {
+    kinds: cornerKinds(faults ?? ["all"]),
+    faultPoints,
+    nodes,
+    microseconds,
+    membersChange: hasChanges,
+  };
   return [...timed, ...drawCornerCases(randomness.stream("corner-cases", "faults"), setting, timed.length)];
 }

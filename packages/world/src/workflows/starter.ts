@@ -1,22 +1,22 @@
 /** A client that starts runs, signals them early or late, cancels some, and waits for the end of each. */
 import { answerTo, both, command, pause, run, until, type Routine } from "@synod/client/internal/routines";
 import { decodeData, encodeValue, workflows, type RunName } from "@synod/machines/internal";
-import { JobPerson } from "../jobs/job-person.ts";
+import { JobCaller } from "../jobs/job-caller.ts";
 import { ledger } from "./ledger.ts";
 import { childPlan, drawPlan, signalsOf, workflowName as workflow, type Signal, type Trail } from "./plan.ts";
-import type { WorkflowPersonOptions } from "./workflow-instance.ts";
+import type { WorkflowCallerOptions } from "./workflow-instance.ts";
 
 const never = new AbortController().signal;
 /** Few runs are under way at a time, so that they can end soon after the faults. */
 const maxOpen = 8;
 
-export class Starter extends JobPerson {
+export class Starter extends JobCaller {
   satisfied = false;
-  readonly #options: WorkflowPersonOptions;
+  readonly #options: WorkflowCallerOptions;
   readonly #open = new Set<string>();
   #started = 0;
 
-  constructor(options: WorkflowPersonOptions) {
+  constructor(options: WorkflowCallerOptions) {
     super(options);
     this.#options = options;
   }

@@ -9,7 +9,7 @@ import { accessOf } from "../protocols/multi/multi.ts";
 import { ledger } from "./ledger.ts";
 import { Starter } from "./starter.ts";
 import { WorkflowChecker } from "./workflow-checker.ts";
-import { WorkflowInstance, type WorkflowPersonOptions } from "./workflow-instance.ts";
+import { WorkflowInstance, type WorkflowCallerOptions } from "./workflow-instance.ts";
 
 /** The clocks of two nodes differ by at most this. */
 const skewMs = 10;
@@ -19,7 +19,7 @@ const startMs = Date.UTC(2030, 0, 1);
 export function workflowCast(setting: Setting, machines: readonly MachineDefinition[]): HostingCast {
   const { report } = setting;
   const now = (): number => startMs + setting.now() / microsecondsPerMillisecond;
-  let watched: WorkflowPersonOptions["watched"] = (session) => session;
+  let watched: WorkflowCallerOptions["watched"] = (session) => session;
   // Workflows cannot do without their timers.
   const aborts = new Aborts(setting, () => false);
   const cast = hostingCast(
@@ -43,7 +43,7 @@ export function workflowCast(setting: Setting, machines: readonly MachineDefinit
   return {
     ...cast,
     people: 1 + setting.randomness.stream("workflow-cast").integer(2, 3),
-    newPerson(surroundings) {
+    newCaller(surroundings) {
       const options = { ...shared, surroundings, askReplica: surroundings.send };
       return ++made === 2 ? new Starter(options) : aborts.endingWith(new WorkflowInstance(options));
     },

@@ -5,12 +5,12 @@
 import { run, WorkflowRunner } from "@synod/client/internal/routines";
 import { defaultKeepMs } from "@synod/machines/internal";
 import type { Address, ServiceMessage } from "@synod/protocol";
-import { JobPerson, type JobPersonOptions } from "../jobs/job-person.ts";
+import { JobCaller, type JobCallerOptions } from "../jobs/job-caller.ts";
 import { errand, type StepCall, type Version } from "./errand.ts";
 import { workflowName, type Plan } from "./plan.ts";
 import type { WorkflowChecker } from "./workflow-checker.ts";
 
-export interface WorkflowPersonOptions extends Omit<JobPersonOptions, "queue"> {
+export interface WorkflowCallerOptions extends Omit<JobCallerOptions, "queue"> {
   readonly checker: WorkflowChecker;
 }
 
@@ -18,17 +18,17 @@ const versions: readonly Version[] = ["first", "first", "guarded", "guarded", "l
 /** Shorter than in real programs, so that many runs are taken over within seconds. */
 const shortLeaseMs = 1000;
 
-export class WorkflowInstance extends JobPerson {
+export class WorkflowInstance extends JobCaller {
   readonly satisfied = true;
   readonly waitsFor = "an instance waits for nothing";
-  readonly #options: WorkflowPersonOptions;
+  readonly #options: WorkflowCallerOptions;
   #hasBegun = false;
   /** Begins a pause. It waits for a command, because the answer is then out of date when the process reads it. */
   #pause: (() => void) | undefined;
   /** The messages that have come during the present pause. */
   #unread: (readonly [Address, ServiceMessage])[] | undefined;
 
-  constructor(options: WorkflowPersonOptions) {
+  constructor(options: WorkflowCallerOptions) {
     super(options);
     this.#options = options;
   }

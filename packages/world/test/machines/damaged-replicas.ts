@@ -148,13 +148,13 @@ function castOf(setting: Setting, damages: readonly Damage[], trust: DamageOptio
   };
   return {
     ...cast,
-    backing(role, life) {
-      const newBacking = cast.backing(role, life);
-      if (newBacking === undefined || roleOf(life.address) !== "learner") return newBacking;
+    consumer(role, life) {
+      const newConsumer = cast.consumer(role, life);
+      if (newConsumer === undefined || roleOf(life.address) !== "learner") return newConsumer;
       return (front) => {
-        const backing = newBacking(front);
-        seen.statuses.set(nodeOf(life.address), () => backing.status());
-        return backing;
+        const consumer = newConsumer(front);
+        seen.statuses.set(nodeOf(life.address), () => consumer.status());
+        return consumer;
       };
     },
     unsettled(isUp) {

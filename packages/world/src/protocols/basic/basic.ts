@@ -13,9 +13,9 @@ import {
 import * as basic from "@synod/protocol/basic";
 import { AskedValues } from "../../check/asked.ts";
 import { ConsensusChecker } from "../../check/consensus.ts";
-import { personAddress, type Cast, type Setting, type SimulatedProtocol } from "../../protocol.ts";
+import { callerAddress, type Cast, type Setting, type SimulatedProtocol } from "../../protocol.ts";
 import type { Randomness } from "../../base/randomness.ts";
-import { BasicPerson, decreeModel } from "./person.ts";
+import { BasicCaller, decreeModel } from "./caller.ts";
 import { BasicWatcher } from "./watcher.ts";
 import { openRoleLog, realLogParts, type RoleLogParts } from "../stores/role-log.ts";
 
@@ -67,7 +67,7 @@ function castOf({ randomness, nodes: given, report, reached }: Setting, parts: B
   const learning = drawLearning(randomness, learners);
   // In some runs, all proposers pass requests on to one of them, which then must not be lost.
   const distinguished = randomness.chance(0.2) ? randomness.pick(nodes) : undefined;
-  const clients = Array.from({ length: people }, (_, index) => personAddress(index));
+  const clients = Array.from({ length: people }, (_, index) => callerAddress(index));
   const watcher = new BasicWatcher(consensus, asked, reached);
   return {
     nodes,
@@ -104,12 +104,12 @@ function castOf({ randomness, nodes: given, report, reached }: Setting, parts: B
       }
     },
     // A learner can learn everything again, so nothing needs to be stored for it.
-    backing: (_role, { address }) =>
+    consumer: (_role, { address }) =>
       roleOf(address) === "learner"
         ? () => ({ recover: () => 0, deliver: () => undefined, status: () => ({}), close: () => undefined })
         : undefined,
     openLog: (life) => openRoleLog(life, parts),
-    newPerson: (surroundings) => new BasicPerson(surroundings, nodes),
+    newCaller: (surroundings) => new BasicCaller(surroundings, nodes),
     unsettled(isUp) {
       const behind = learners.filter((learner) => isUp(learner) && !watcher.hasLearned(learner));
       return behind.length === 0 ? undefined : `${behind.map(showAddress).join(", ")} has not learned what is chosen`;

@@ -6,11 +6,11 @@ import type { Access, Address, RoleMachine, Seals, ServiceMessage } from "@synod
 import { noSuchRole } from "@synod/protocol/internal";
 import * as byzantine from "@synod/protocol/internal/byzantine";
 import { Session, type SessionOptions } from "@synod/client";
-import { Replication, type Backing, type ReplicationOptions } from "@synod/driver";
+import { Replication, type Consumer, type ReplicationOptions } from "@synod/driver";
 import { newKeyValueMachine, Replica } from "@synod/machines";
 import { quickDigest } from "@synod/stage";
 import { HonestChecker } from "../../check/honest.ts";
-import type { Cast, PersonSurroundings, Setting, SimulatedProtocol } from "../../protocol.ts";
+import type { Cast, CallerSurroundings, Setting, SimulatedProtocol } from "../../protocol.ts";
 import type { Randomness } from "../../base/randomness.ts";
 import { byzantineTongue } from "./tongue.ts";
 import { ByzantineWatcher } from "./watcher.ts";
@@ -34,11 +34,11 @@ export interface ByzantineParts {
   readonly seals: Seals<byzantine.Message>;
   /** How many nodes lie, given the drawn or requested number. */
   liars(count: number): number;
-  replication(options: ByzantineReplication): Backing<byzantine.Message, byzantine.Entry, byzantine.Delivery>;
+  replication(options: ByzantineReplication): Consumer<byzantine.Message, byzantine.Entry, byzantine.Delivery>;
   /** How clients use the protocol. */
   access(access: Access): Access;
   session(options: SessionOptions): Session;
-  comesBack(surroundings: PersonSurroundings<ServiceMessage>): Address;
+  comesBack(surroundings: CallerSurroundings<ServiceMessage>): Address;
 }
 
 const realParts: ByzantineParts = {

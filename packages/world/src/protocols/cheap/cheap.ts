@@ -8,7 +8,7 @@
 import { addressOf, noSuchRole, roleOf, timing, type Access, type Random } from "@synod/protocol/internal";
 import * as cheap from "@synod/protocol/cheap";
 import * as multi from "@synod/protocol/internal/multi";
-import { leavingBacking, Replication } from "@synod/driver/internal";
+import { leavingConsumer, Replication } from "@synod/driver/internal";
 import { newStore } from "@synod/machines";
 import { IdleAuxiliaries } from "../../check/idle-auxiliaries.ts";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
@@ -19,7 +19,7 @@ import { proposingDue } from "../multi/due.ts";
 import { NodeServers } from "../multi/node-clients.ts";
 import { CheapWatcher } from "./watcher.ts";
 import { MultiCheckers } from "../multi/checkers.ts";
-import { delicateSituations, situations } from "../multi/situations.ts";
+import { faultPointsOf, situations } from "../multi/situations.ts";
 import { withTimeout } from "../multi/timeouts.ts";
 import { audited } from "../multi/audited-acceptor.ts";
 import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
@@ -133,8 +133,8 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
   const staleReads = new StatusCount("staleReads", "reads-stale");
   return {
     ...store,
-    newPerson: (surroundings) =>
-      store.newPerson(servers.offeredTo(surroundings), mayBeOld ? surroundings.send : undefined),
+    newCaller: (surroundings) =>
+      store.newCaller(servers.offeredTo(surroundings), mayBeOld ? surroundings.send : undefined),
     rolesOf: (node) => (auxiliaries.includes(node) ? auxiliaryRoles : mainRoles),
     spareNodes: auxiliaries.length,
     maySpare: (node) => auxiliaries.includes(node),
@@ -143,7 +143,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     progressTicks: 3000,
     watcher,
     nodeAs: (part) => watcher.nodeAs(part),
-    delicate: delicateSituations(membersChange, false),
+    faultPoints: faultPointsOf(membersChange, false),
     newRole(role, node, { random, clock }) {
       const timed = withTimeout(configuration, setting, node);
       // As in the definition of the protocol, its leaders are never thrifty.
@@ -162,8 +162,8 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
           return noSuchRole(role);
       }
     },
-    backing: (role, life) =>
-      roleOf(life.address) === "proposer" ? () => leavingBacking(life.leaves) : replicas.backing(role, life),
+    consumer: (role, life) =>
+      roleOf(life.address) === "proposer" ? () => leavingConsumer(life.leaves) : replicas.consumer(role, life),
     ...administration({
       checkers,
       laterNodes,

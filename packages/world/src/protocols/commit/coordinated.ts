@@ -8,7 +8,7 @@ import { TransactionsChecker } from "../../check/transactions.ts";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
 import { CoordinatorWatcher } from "./coordinator-watcher.ts";
 import { castOfTransactions, commitSeconds, drawTransactions } from "./transaction-cast.ts";
-import { TransactionPerson } from "./transaction-person.ts";
+import { TransactionCaller } from "./transaction-caller.ts";
 import type { AnyCommitEntry, AnyCommitMessage } from "./transaction-watcher.ts";
 
 /** The parts of a run. All are real, unless an exhibit of the museum replaces one. */
@@ -58,8 +58,8 @@ function castOf<Own extends AnyCommitMessage, Entry extends (commit.TransactionM
     setting,
     draw,
     roles: ["coordinator", "participant"],
-    newPerson: (surroundings, given) =>
-      new TransactionPerson({ surroundings, ...given, coordinator: "coordinator", anyCoordinator: false }),
+    newCaller: (surroundings, given) =>
+      new TransactionCaller({ surroundings, ...given, coordinator: "coordinator", anyCoordinator: false }),
     transactions,
     watcher: new CoordinatorWatcher({ transactions, reached, report, nodes }),
     newRole(role, node) {

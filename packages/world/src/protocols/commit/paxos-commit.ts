@@ -7,7 +7,7 @@ import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
 import { PaxosCommitWatcher } from "./paxos-commit-watcher.ts";
 import { openRoleLog, realLogParts, type RoleLogParts } from "../stores/role-log.ts";
 import { castOfTransactions, commitSeconds, drawTransactions } from "./transaction-cast.ts";
-import { TransactionPerson } from "./transaction-person.ts";
+import { TransactionCaller } from "./transaction-caller.ts";
 
 type Message = commit.paxosCommit.Message;
 type Entry = commit.paxosCommit.Entry;
@@ -59,8 +59,8 @@ function castOf(setting: Setting, parts: PaxosCommitParts): Cast<Message, Entry,
     setting,
     draw,
     roles: ["proposer", "acceptor", "participant"],
-    newPerson: (surroundings, given) =>
-      new TransactionPerson({ surroundings, ...given, coordinator: "proposer", anyCoordinator: true }),
+    newCaller: (surroundings, given) =>
+      new TransactionCaller({ surroundings, ...given, coordinator: "proposer", anyCoordinator: true }),
     transactions,
     watcher: new PaxosCommitWatcher({
       transactions,

@@ -6,7 +6,7 @@ import { addressOf, majority, noSuchRole, type RoleMachine } from "@synod/protoc
 import * as commit from "@synod/protocol/internal/commit";
 import { keyValueModel } from "@synod/linearizability";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
-import { PrimaryBackupPerson } from "./primary-backup-person.ts";
+import { PrimaryBackupCaller } from "./primary-backup-caller.ts";
 import { PrimaryBackupWatcher } from "./primary-backup-watcher.ts";
 import { openRoleLog } from "../stores/role-log.ts";
 import { commitKeys, commitSeconds, drawTransactions } from "./transaction-cast.ts";
@@ -77,10 +77,10 @@ function castOf(
           return noSuchRole(role);
       }
     },
-    backing: () => undefined,
+    consumer: () => undefined,
     openLog: (life) => openRoleLog(life),
-    newPerson: (surroundings) =>
-      new PrimaryBackupPerson({
+    newCaller: (surroundings) =>
+      new PrimaryBackupCaller({
         surroundings,
         servers: nodes.filter((node) => node !== viewServerNode).map((node) => addressOf("server", node)),
         keys: commitKeys,

@@ -7,10 +7,10 @@ import { addressOf, majority, nodeOf, type Address, type NodeRole, type RoleMach
 import type { Log } from "@synod/storage";
 import { keyValueModel } from "@synod/linearizability";
 import type { TransactionsChecker } from "../../check/transactions.ts";
-import type { Cast, Life, Person, PersonSurroundings, Setting } from "../../protocol.ts";
+import type { Cast, Life, Caller, CallerSurroundings, Setting } from "../../protocol.ts";
 import type { Randomness } from "../../base/randomness.ts";
 import { openRoleLog } from "../stores/role-log.ts";
-import type { TransactionPersonOptions } from "./transaction-person.ts";
+import type { TransactionCallerOptions } from "./transaction-caller.ts";
 import type { AnyCommitEntry, AnyCommitMessage, TransactionWatcher } from "./transaction-watcher.ts";
 
 /** The shortest and longest phase with faults, in simulated seconds. */
@@ -47,10 +47,10 @@ export interface TransactionCastOptions<Message, Entry extends Message> {
   readonly draw: TransactionDraw;
   /** The roles of each node in their order. The first one names their process. */
   readonly roles: readonly NodeRole[];
-  readonly newPerson: (
-    surroundings: PersonSurroundings<Message>,
-    given: Pick<TransactionPersonOptions, "nodes" | "keys">,
-  ) => Person<Message>;
+  readonly newCaller: (
+    surroundings: CallerSurroundings<Message>,
+    given: Pick<TransactionCallerOptions, "nodes" | "keys">,
+  ) => Caller<Message>;
   readonly transactions: TransactionsChecker;
   readonly watcher: TransactionWatcher;
   readonly newRole: (role: NodeRole, node: number, life: Life) => RoleMachine<Message, Entry, never>;
@@ -80,9 +80,9 @@ export function castOfTransactions<Message extends AnyCommitMessage, Entry exten
       machines.set(life.address, machine);
       return machine;
     },
-    backing: () => undefined,
+    consumer: () => undefined,
     openLog,
-    newPerson: (surroundings) => options.newPerson(surroundings, { nodes, keys: commitKeys }),
+    newCaller: (surroundings) => options.newCaller(surroundings, { nodes, keys: commitKeys }),
     unsettled(isUp) {
       const inDoubt = nodes
         .filter((node) => isUp(addressOf("participant", node)))

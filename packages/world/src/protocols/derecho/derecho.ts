@@ -8,7 +8,7 @@ import { ViewsChecker } from "../../check/views.ts";
 import type { Cast, Life, Setting, SimulatedProtocol } from "../../protocol.ts";
 import type { Randomness } from "../../base/randomness.ts";
 import { beginWhereLost } from "./lost-log.ts";
-import { PlainPerson } from "./plain-person.ts";
+import { PlainCaller } from "./plain-caller.ts";
 import { WatchedMember } from "./watched-member.ts";
 import { DerechoWatcher } from "./watcher.ts";
 import { drawLeaderTimes } from "../stores/leader-times.ts";
@@ -85,10 +85,10 @@ function castOf(setting: Setting, parts: DerechoParts): Cast<derecho.Message, de
   return {
     ...store,
     people: store.people + plainPeople,
-    newPerson(surroundings) {
+    newCaller(surroundings) {
       people += 1;
-      if (people <= store.people) return store.newPerson(surroundings);
-      return new PlainPerson({ surroundings, nodes, nextUnique: () => (unique += 1) });
+      if (people <= store.people) return store.newCaller(surroundings);
+      return new PlainCaller({ surroundings, nodes, nextUnique: () => (unique += 1) });
     },
     /**
      * When all nodes reach each other, every running node must return to the view. It need not stay there: a node with

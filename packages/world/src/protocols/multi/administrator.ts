@@ -7,7 +7,7 @@ import type { Ballot, NoQuorum, ReconfigurationMessage, Reconfigured, Redirect }
 import type { HostedActor } from "@synod/driver";
 import type { Administration, MemberChange } from "../../administration.ts";
 import type { Report } from "../../base/violation.ts";
-import type { AdministratorSurroundings, Person } from "../../protocol.ts";
+import type { AdministratorSurroundings, Caller } from "../../protocol.ts";
 import type { Members } from "../../check/members.ts";
 
 const heard = ["Reconfigured", "Transferred", "ChangeRefused", "Redirect", "NoQuorum"] as const;
@@ -57,7 +57,7 @@ interface Wanted {
   readonly leaver: number | undefined;
 }
 
-export class Administrator<Message extends { readonly kind: string }> implements Person<Message>, Administration {
+export class Administrator<Message extends { readonly kind: string }> implements Caller<Message>, Administration {
   readonly resident: HostedActor<Message>;
   readonly #options: AdministratorOptions<Message>;
   readonly #wanted: Wanted[] = [];

@@ -15,10 +15,16 @@ import type { Access, Address, Clock, QuorumSystem, Random, RoleMachine, Service
 import * as multi from "@synod/protocol/internal/multi";
 import { Session, type SessionOptions } from "@synod/client";
 import { overNetwork } from "@synod/client/internal";
-import { leavingBacking, Replication, type Backing, type Front, type ReplicationOptions } from "@synod/driver/internal";
+import {
+  leavingConsumer,
+  Replication,
+  type Consumer,
+  type Front,
+  type ReplicationOptions,
+} from "@synod/driver/internal";
 import { newStore, Replica, type ReplicaOptions } from "@synod/machines";
 import { FileSnapshots, type FileLayer, type SnapshotStore } from "@synod/storage";
-import type { Cast, Life, PersonSurroundings, Setting, SimulatedProtocol } from "../../protocol.ts";
+import type { Cast, Life, CallerSurroundings, Setting, SimulatedProtocol } from "../../protocol.ts";
 import type { Randomness } from "../../base/randomness.ts";
 import { administration, nodesAfter } from "./administration.ts";
 import { mostLater } from "./administrator.ts";
@@ -32,7 +38,7 @@ import { drawLeaderTimes } from "../stores/leader-times.ts";
 import { MultiCheckers } from "./checkers.ts";
 import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
 import { realLockParts, type LockParts } from "../stores/lock-crowd.ts";
-import { delicateSituations, situations } from "./situations.ts";
+import { faultPointsOf, situations } from "./situations.ts";
 import { MultiWatcher } from "./watcher.ts";
 import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
 import { realLogParts, type RoleLogParts } from "../stores/role-log.ts";
@@ -61,12 +67,12 @@ export interface MultiParts extends RoleLogParts, LockParts, StoreParts {
   replication(
     options: MultiReplicationOptions & MultiFront,
     life: Life,
-  ): Backing<multi.Message, multi.Entry, multi.Delivery>;
+  ): Consumer<multi.Message, multi.Entry, multi.Delivery>;
   /** Observes a session of a client. */
   session(options: SessionOptions): Session;
   nodeServer(options: NodeServerOptions): NodeServer;
   /** The address of a client that has left and returns. */
-  comesBack(surroundings: PersonSurroundings<ServiceMessage>): Address;
+  comesBack(surroundings: CallerSurroundings<ServiceMessage>): Address;
   /** Whether clients accept old answers to some reads. */
   staleReads(randomness: Randomness): boolean;
   /** Receives the checkers, which must hear of the commands of any further clients. */
@@ -172,8 +178,8 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
   const mayBeOld = parts.staleReads(randomness.stream("stale-reads"));
   return {
     ...store,
-    newPerson: (surroundings) =>
-      store.newPerson(servers.offeredTo(surroundings), mayBeOld ? surroundings.send : undefined),
+    newCaller: (surroundings) =>
+      store.newCaller(servers.offeredTo(surroundings), mayBeOld ? surroundings.send : undefined),
     spareNodes: nodes.length - Math.max(quorums.phase1, quorums.phase2),
     ...(membersChange ? {} : { leaderNodes: quorums.phase2 }),
     timing: configuration.timing,
@@ -186,7 +192,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
     watcher,
     leader: () => watcher.leader,
     nodeAs: (part) => watcher.nodeAs(part),
-    delicate: delicateSituations(membersChange, configuration.lease !== undefined),
+    faultPoints: faultPointsOf(membersChange, configuration.lease !== undefined),
     newRole(role, node, { address, random, clock }) {
       checkers.reads.starts(address, clock);
       const own = withTimeout(configuration, setting, node);
@@ -203,8 +209,8 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
           return noSuchRole(role);
       }
     },
-    backing: (role, life) =>
-      roleOf(life.address) === "proposer" ? () => leavingBacking(life.leaves) : replicas.backing(role, life),
+    consumer: (role, life) =>
+      roleOf(life.address) === "proposer" ? () => leavingConsumer(life.leaves) : replicas.consumer(role, life),
     ...administration({
       checkers,
       laterNodes,

@@ -2,7 +2,7 @@
 import { addressOf, nodeOf, type Access, type Address } from "@synod/protocol";
 import { Timeout } from "@synod/client";
 import { microsecondsPerMillisecond } from "../../base/clock.ts";
-import type { Calls, Life, PersonSurroundings, Setting } from "../../protocol.ts";
+import type { Calls, Life, CallerSurroundings, Setting } from "../../protocol.ts";
 import type { Behind } from "../stores/replicas.ts";
 import { NodeServer, type NodeServerOptions } from "./node-server.ts";
 
@@ -52,7 +52,7 @@ export class NodeServers {
   }
 
   /** Draws whether a client lets a node make its calls. */
-  offeredTo<Message>(surroundings: PersonSurroundings<Message>): PersonSurroundings<Message> {
+  offeredTo<Message>(surroundings: CallerSurroundings<Message>): CallerSurroundings<Message> {
     const randomness = this.#setting.randomness.stream("through-node", surroundings.address);
     if (!this.#isUsed || !randomness.chance(chance)) return surroundings;
     let choice = randomness.integer(0, 59);

@@ -74,9 +74,9 @@ export class NodeServer implements Calls {
   /** A read that accepts an older answer is serializable if the answers of this node prove that it is recent enough. */
   readonly submitQuery: Calls["submitQuery"] = (...query) => {
     const { setting, life } = this.options;
-    const { staleMs = 0, isPatient = false } = query[4] ?? {};
+    const { staleMs = 0, isLongPoll = false } = query[4] ?? {};
     const isFresh = staleMs > 0 && this.#freshAt >= setting.now() - staleMs * microsecondsPerMillisecond;
-    if (isPatient) this.#watches.push({ until: life.clock() + watchTicks, query: query as Call });
+    if (isLongPoll) this.#watches.push({ until: life.clock() + watchTicks, query: query as Call });
     else if (isFresh) life.later(() => this.#read(query as Call, "node-reads-serializable"));
     else this.#readLinearizably(query as Call);
   };
@@ -90,7 +90,7 @@ export class NodeServer implements Calls {
   protected afterReadIndex(read: () => void, [, , , reject, options]: Call): void {
     const { life } = this.options;
     const soon = (): void => (life.random() < 0.5 ? read() : life.later(soon));
-    const linearizable = { ...options, staleMs: 0, isPatient: false };
+    const linearizable = { ...options, staleMs: 0, isLongPoll: false };
     this.session.submitQuery((writer) => encodeGet(writer, "-"), bytesOf, this.#answered(soon), reject, linearizable);
   }
 

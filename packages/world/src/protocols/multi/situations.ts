@@ -2,10 +2,10 @@
  * The situations that runs of Multi-Paxos and Cheap Paxos should reach, because mistakes in rare branches appear only
  * there. `synod check` reports the ones that no run has reached.
  */
-import type { Delicate } from "../../faults/corner-cases.ts";
+import type { FaultPoints } from "../../faults/corner-cases.ts";
 
 /** The situations for which faults may wait. */
-export function delicateSituations(membersChange: boolean, hasLeases: boolean): Delicate {
+export function faultPointsOf(membersChange: boolean, hasLeases: boolean): FaultPoints {
   return {
     "leader-changes": ["leader", "former-leader"],
     ...(hasLeases && { "leased-leaders": ["leader"] }),

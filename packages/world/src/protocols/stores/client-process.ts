@@ -6,7 +6,7 @@ import { nodeOf, type Access, type Address, type ServiceMessage } from "@synod/p
 import { Session, type SessionOptions } from "@synod/client";
 import type { Time } from "@synod/client/internal/routines";
 import type { HostedActor } from "@synod/driver";
-import type { PersonSurroundings } from "../../protocol.ts";
+import type { CallerSurroundings } from "../../protocol.ts";
 
 /**
  * The largest error of a clock, in thousandths. So one clock is less than a tenth faster than another, which locks
@@ -21,7 +21,7 @@ interface Timer {
 }
 
 export interface ClientProcessOptions {
-  readonly surroundings: PersonSurroundings<ServiceMessage>;
+  readonly surroundings: CallerSurroundings<ServiceMessage>;
   readonly address: Address;
   readonly access: Access;
   readonly askReplica: SessionOptions["askReplica"];

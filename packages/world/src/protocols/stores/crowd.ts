@@ -3,10 +3,10 @@
  */
 import type { Access, ServiceMessage } from "@synod/protocol";
 import { Session, type SessionOptions } from "@synod/client";
-import type { PersonSurroundings, Setting } from "../../protocol.ts";
+import type { CallerSurroundings, Setting } from "../../protocol.ts";
 import type { Randomness } from "../../base/randomness.ts";
 import type { Workload } from "../../workloads/workload.ts";
-import { SessionPerson, type SessionPersonOptions } from "./session-person.ts";
+import { SessionCaller, type SessionCallerOptions } from "./session-caller.ts";
 
 /** The largest number of clients that hold locks, use leases, or watch keys. */
 const mostOtherPeople = 5;
@@ -33,8 +33,8 @@ export function drawMostSessions({ randomness, locksAndWatches, leasesAndTransac
 /** The session that simulated clients use: the real one, unless a museum exhibit replaces it. */
 export interface CrowdOptions
   extends
-    Pick<SessionPersonOptions, "workload" | "thinkMicroseconds">,
-    Partial<Pick<SessionPersonOptions, "newSession" | "comesBack" | "exacting">> {
+    Pick<SessionCallerOptions, "workload" | "thinkMicroseconds">,
+    Partial<Pick<SessionCallerOptions, "newSession" | "comesBack" | "exacting">> {
   /** How new clients use the protocol. */
   readonly access: () => Access;
   /** Whether clients read much more often than they write. */
@@ -44,14 +44,14 @@ export interface CrowdOptions
 /** Creates one client after the other. No two of them write the same value. */
 export function newSessionCrowd(
   options: CrowdOptions,
-): (surroundings: PersonSurroundings<ServiceMessage>, askReplica?: SessionOptions["askReplica"]) => SessionPerson {
+): (surroundings: CallerSurroundings<ServiceMessage>, askReplica?: SessionOptions["askReplica"]) => SessionCaller {
   const { access, newSession = (session) => new Session(session), comesBack = ({ move }) => move() } = options;
   const { thinkMicroseconds, exacting, mostlyReads = false } = options;
   const workload = mostlyReads ? readingOften(options.workload) : options.workload;
   let unique = 0;
   const nextUnique = (): number => (unique += 1);
   return (surroundings, askReplica) =>
-    new SessionPerson({
+    new SessionCaller({
       surroundings,
       askReplica,
       access: access(),

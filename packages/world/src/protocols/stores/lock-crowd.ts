@@ -4,11 +4,11 @@ import type { SessionOptions } from "@synod/client";
 import { takeLock, watch, type LockLink, type Routine } from "@synod/client/internal/routines";
 import { LockChecker } from "../../check/locks.ts";
 import { WatchChecker } from "../../check/watches.ts";
-import type { Person, PersonSurroundings, Setting } from "../../protocol.ts";
+import type { Caller, CallerSurroundings, Setting } from "../../protocol.ts";
 import type { ClientProcess } from "./client-process.ts";
-import { LockPerson, type UsedLock } from "./lock-person.ts";
+import { LockCaller, type UsedLock } from "./lock-caller.ts";
 import type { ChosenSlots, ReplicaCheckers } from "./replica-checkers.ts";
-import { WatchPerson } from "./watch-person.ts";
+import { WatchCaller } from "./watch-caller.ts";
 
 /** The probability that a run has such clients. */
 const chance = 0.3;
@@ -29,13 +29,13 @@ export interface LockCrowdOptions {
   readonly parts: LockParts;
 }
 
-type NewPerson = (
-  surroundings: PersonSurroundings<ServiceMessage>,
+type NewCaller = (
+  surroundings: CallerSurroundings<ServiceMessage>,
   askReplica?: SessionOptions["askReplica"],
-) => Person<ServiceMessage>;
+) => Caller<ServiceMessage>;
 
 /** Creates the clients. There are none if the workload does not use the key-value store, or if that has no revisions. */
-export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOptions): readonly NewPerson[] {
+export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOptions): readonly NewCaller[] {
   const { report, reached, machine, workload, locksAndWatches } = setting;
   const randomness = setting.randomness.stream("locks");
   if (machine !== undefined || workload !== undefined || !checkers.hasRevisions) return [];
@@ -50,8 +50,8 @@ export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOpt
       return process.isOver;
     },
   });
-  const newLockPerson: NewPerson = (surroundings, askReplica) =>
-    new LockPerson({
+  const newLockCaller: NewCaller = (surroundings, askReplica) =>
+    new LockCaller({
       surroundings,
       access: access(),
       askReplica,
@@ -60,8 +60,8 @@ export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOpt
       takeLock: parts.takeLock,
       reached: count,
     });
-  const newWatchPerson: NewPerson = (surroundings, askReplica) =>
-    new WatchPerson({
+  const newWatchCaller: NewCaller = (surroundings, askReplica) =>
+    new WatchCaller({
       surroundings,
       access: access(),
       askReplica,
@@ -70,6 +70,6 @@ export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOpt
       watch: parts.watch,
       reached: count,
     });
-  const lockPeople = Array.from({ length: randomness.integer(2, 3) }, () => newLockPerson);
-  return [...lockPeople, ...Array.from({ length: randomness.integer(1, 2) }, () => newWatchPerson)];
+  const lockPeople = Array.from({ length: randomness.integer(2, 3) }, () => newLockCaller);
+  return [...lockPeople, ...Array.from({ length: randomness.integer(1, 2) }, () => newWatchCaller)];
 }

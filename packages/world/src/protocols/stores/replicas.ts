@@ -1,7 +1,7 @@
 /** The nodes of a run that replicate a state machine. Each has a learner, a replica, and snapshots on its disk. */
 import { addressOf, nodeOf, roleOf } from "@synod/protocol";
 import type { Address, ReplicaDelivery, ReplicatedLearner } from "@synod/protocol";
-import type { Backing, Front, ReplicationOptions } from "@synod/driver/internal";
+import type { Consumer, Front, ReplicationOptions } from "@synod/driver/internal";
 import type { Replica } from "@synod/machines";
 import { FileSnapshots, type FileLayer, type SnapshotStore } from "@synod/storage";
 import type { Life } from "../../protocol.ts";
@@ -39,7 +39,7 @@ export function drawPaceBySlots(randomness: Randomness, everySlots: readonly num
   };
 }
 
-type BackingOf<Message, Entry> = Backing<Message, Entry, ReplicaDelivery>;
+type ConsumerOf<Message, Entry> = Consumer<Message, Entry, ReplicaDelivery>;
 type FrontOf<Message, Entry> = Front<Message, Entry, ReplicaDelivery>;
 /** The options of a replication. It may send the same messages as its learner. */
 export type Behind<Message, Entry> = Omit<ReplicationOptions<Message, Entry>, "send"> & FrontOf<Message, Entry>;
@@ -48,7 +48,7 @@ export interface ReplicasOptions<Message, Entry> {
   /** Creates the replica of a node when its learner starts, with a state machine in its first state. */
   readonly newReplica: (node: number) => Replica;
   /** Creates the replication for a learner. */
-  readonly replication: (options: Behind<Message, Entry>, life: Life) => BackingOf<Message, Entry>;
+  readonly replication: (options: Behind<Message, Entry>, life: Life) => ConsumerOf<Message, Entry>;
   readonly snapshots?: (folder: string, files: FileLayer) => SnapshotStore;
   readonly pace: SnapshotPace;
   /** Whether a learner must return with everything that it has reported to have, which requires its snapshot. */
@@ -83,10 +83,10 @@ export class Replicas<Message, Entry> {
   }
 
   /** Creates the replication for a learner. Other roles have none. */
-  readonly backing = (
+  readonly consumer = (
     _role: unknown,
     life: Life,
-  ): ((front: FrontOf<Message, Entry>) => BackingOf<Message, Entry>) | undefined => {
+  ): ((front: FrontOf<Message, Entry>) => ConsumerOf<Message, Entry>) | undefined => {
     const node = nodeOf(life.address);
     const learner = this.#learners.get(node);
     if (roleOf(life.address) !== "learner" || learner === undefined) return undefined;

@@ -7,7 +7,7 @@ import type { Cast, Life, Setting } from "../../protocol.ts";
 import type { Tally } from "../../base/tally.ts";
 import type { ServiceMessage } from "@synod/protocol";
 import type { SessionOptions } from "@synod/client";
-import type { Person, PersonSurroundings } from "../../protocol.ts";
+import type { Caller, CallerSurroundings } from "../../protocol.ts";
 import { drawCrowd, newSessionCrowd, type CrowdOptions } from "./crowd.ts";
 import { drawLockCrowd, realLockParts, type LockParts } from "./lock-crowd.ts";
 import { keyValueWorkload } from "../../workloads/key-value.ts";
@@ -55,7 +55,7 @@ export function storeCast<Message, Entry>({
   checkers.hasRevisions = mayHaveRevisions && !earlierStore;
   const workload = setting.workload ?? drawWorkload(setting, checkers.hasRevisions);
   const { people, thinkMicroseconds } = drawCrowd(randomness.stream("crowd"));
-  const newSessionPerson = newSessionCrowd({
+  const newSessionCaller = newSessionCrowd({
     ...clients,
     workload: checkers.watchedWorkload(workload),
     thinkMicroseconds,
@@ -78,16 +78,16 @@ export function storeCast<Message, Entry>({
     people: people + others.length,
     segmentBytes: randomness.pick([512, 4096, 65_536]),
     model: workload.model,
-    backing: replicas.backing,
+    consumer: replicas.consumer,
     openLog: (life: Life) => openRoleLog(life, log),
     beforeDamage: (node: number) => checkers.snapshots.beforeDamage(node, replicas.survivingSnapshot(node)),
-    newPerson(
-      surroundings: PersonSurroundings<ServiceMessage>,
+    newCaller(
+      surroundings: CallerSurroundings<ServiceMessage>,
       askReplica?: SessionOptions["askReplica"],
-    ): Person<ServiceMessage> {
-      const newPerson = others[made - people] ?? newSessionPerson;
+    ): Caller<ServiceMessage> {
+      const newCaller = others[made - people] ?? newSessionCaller;
       made += 1;
-      return newPerson(surroundings, askReplica);
+      return newCaller(surroundings, askReplica);
     },
     unsettled: (isUp: (address: Address) => boolean) => replicas.unsettled(nodes, isUp),
     finalCheck: () => checkers.finish(),

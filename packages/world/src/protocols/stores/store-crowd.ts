@@ -2,13 +2,13 @@
 import { readRange, tellChanges } from "@synod/client/internal/routines";
 import type { ServiceMessage } from "@synod/protocol";
 import type { SessionOptions } from "@synod/client";
-import type { Person, PersonSurroundings, Setting } from "../../protocol.ts";
-import { ChangesPerson } from "./changes-person.ts";
-import { LeasePerson } from "./lease-person.ts";
+import type { Caller, CallerSurroundings, Setting } from "../../protocol.ts";
+import { ChangesCaller } from "./changes-caller.ts";
+import { LeaseCaller } from "./lease-caller.ts";
 import type { LockCrowdOptions } from "./lock-crowd.ts";
-import { RangePerson } from "./range-person.ts";
+import { RangeCaller } from "./range-caller.ts";
 import { StoreCalls } from "./store-calls.ts";
-import type { StorePersonOptions } from "./store-person.ts";
+import type { StoreCallerOptions } from "./store-caller.ts";
 
 /** The probability that a run without locks has such clients. */
 const chance = 0.6;
@@ -25,17 +25,17 @@ export interface StoreCrowdOptions extends Pick<LockCrowdOptions, "setting" | "c
   readonly parts: StoreParts;
 }
 
-type NewPerson = (
-  surroundings: PersonSurroundings<ServiceMessage>,
+type NewCaller = (
+  surroundings: CallerSurroundings<ServiceMessage>,
   askReplica?: SessionOptions["askReplica"],
-) => Person<ServiceMessage>;
+) => Caller<ServiceMessage>;
 
 /** Creates the clients. There are none if the workload does not use the key-value store. */
-export function drawStoreCrowd({ setting, checkers, access, parts }: StoreCrowdOptions): readonly NewPerson[] {
+export function drawStoreCrowd({ setting, checkers, access, parts }: StoreCrowdOptions): readonly NewCaller[] {
   if (!hasStoreCrowd(setting)) return [];
   const { report, reached, now } = setting;
   const store = checkers.recordStore(now, report);
-  const optionsOf = (...[surroundings, askReplica]: Parameters<NewPerson>): StorePersonOptions => ({
+  const optionsOf = (...[surroundings, askReplica]: Parameters<NewCaller>): StoreCallerOptions => ({
     surroundings,
     askReplica,
     access: access(),
@@ -45,12 +45,12 @@ export function drawStoreCrowd({ setting, checkers, access, parts }: StoreCrowdO
     report,
     reached: (name) => reached.count(name),
   });
-  const newLeasePerson: NewPerson = (...given) => new LeasePerson(optionsOf(...given));
+  const newLeaseCaller: NewCaller = (...given) => new LeaseCaller(optionsOf(...given));
   return [
-    newLeasePerson,
-    newLeasePerson,
-    (...given) => new ChangesPerson({ ...optionsOf(...given), tellChanges: parts.tellChanges }),
-    (...given) => new RangePerson({ ...optionsOf(...given), readRange: parts.readRange }),
+    newLeaseCaller,
+    newLeaseCaller,
+    (...given) => new ChangesCaller({ ...optionsOf(...given), tellChanges: parts.tellChanges }),
+    (...given) => new RangeCaller({ ...optionsOf(...given), readRange: parts.readRange }),
   ];
 }
 

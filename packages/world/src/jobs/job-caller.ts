@@ -1,12 +1,12 @@
 /** What producers and instances of a service have in common: they reach the cluster as the real client does. */
 import type { Session } from "@synod/client";
 import type { Link } from "@synod/client/internal/routines";
-import { ProcessPerson, type ProcessPersonOptions } from "../protocols/stores/process-person.ts";
+import { ProcessCaller, type ProcessCallerOptions } from "../protocols/stores/process-caller.ts";
 import type { QueueChecker } from "./queue-checker.ts";
 
 export const queueName = "jobs";
 
-export interface JobPersonOptions extends ProcessPersonOptions {
+export interface JobCallerOptions extends ProcessCallerOptions {
   /** Tells the checkers of the log about the commands of a session. */
   readonly watched: (session: Session) => Link["session"];
   readonly queue: QueueChecker;
@@ -15,10 +15,10 @@ export interface JobPersonOptions extends ProcessPersonOptions {
   readonly reached: (name: string) => void;
 }
 
-export abstract class JobPerson extends ProcessPerson {
-  readonly #watched: JobPersonOptions["watched"];
+export abstract class JobCaller extends ProcessCaller {
+  readonly #watched: JobCallerOptions["watched"];
 
-  constructor(options: Omit<JobPersonOptions, "queue">) {
+  constructor(options: Omit<JobCallerOptions, "queue">) {
     super(options);
     this.#watched = options.watched;
   }

@@ -3,7 +3,7 @@
  */
 import { addressOf, type Address } from "@synod/protocol";
 import type { Invocation } from "@synod/linearizability";
-import type { Person, PersonSurroundings } from "@synod/world";
+import type { Caller, CallerSurroundings } from "@synod/world";
 import type { Message } from "./messages.ts";
 
 const retryTicks = 15;
@@ -17,7 +17,7 @@ interface Asking {
   ageTicks: number;
 }
 
-export class UnanimousPerson implements Person<Message> {
+export class UnanimousCaller implements Caller<Message> {
   readonly resident = {
     busy: false,
     post: (_from: Address, message: Message): void => this.#take(message),
@@ -25,13 +25,13 @@ export class UnanimousPerson implements Person<Message> {
     tick: (): void => this.#tick(),
   };
   satisfied = false;
-  readonly #surroundings: PersonSurroundings<Message>;
+  readonly #surroundings: CallerSurroundings<Message>;
   readonly #process: number;
   #asking: Asking | undefined;
   #asked = 0;
   #finishing = false;
 
-  constructor(surroundings: PersonSurroundings<Message>) {
+  constructor(surroundings: CallerSurroundings<Message>) {
     this.#surroundings = surroundings;
     this.#process = surroundings.history.newProcess();
   }

@@ -6,7 +6,7 @@ import { StoreError, type PageRequest, type RangePage } from "@synod/machines/in
 import type { readRange, Routine } from "@synod/client/internal/routines";
 import { showRecord } from "../../check/store-answers.ts";
 import { allKeys } from "../../check/recorded-store.ts";
-import { StorePerson, type StorePersonOptions } from "./store-person.ts";
+import { StoreCaller, type StoreCallerOptions } from "./store-caller.ts";
 
 /** The records of a page. Real pages are much larger. */
 const pageRecords = 1;
@@ -15,14 +15,14 @@ const compactionChance = 0.05;
 /** How many revisions before the present one a compaction keeps. */
 const keptRevisions: readonly number[] = [0, 0, 5, 20];
 
-export interface RangePersonOptions extends StorePersonOptions {
+export interface RangeCallerOptions extends StoreCallerOptions {
   readonly readRange: typeof readRange;
 }
 
-export class RangePerson extends StorePerson {
+export class RangeCaller extends StoreCaller {
   readonly #readRange: typeof readRange;
 
-  constructor(options: RangePersonOptions) {
+  constructor(options: RangeCallerOptions) {
     super(options);
     this.#readRange = options.readRange;
   }

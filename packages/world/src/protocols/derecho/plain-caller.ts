@@ -4,10 +4,10 @@
  */
 import { addressOf, nodeOf, sameValue, type Address } from "@synod/protocol/internal";
 import * as derecho from "@synod/protocol/internal/derecho";
-import type { Person, PersonSurroundings } from "../../protocol.ts";
+import type { Caller, CallerSurroundings } from "../../protocol.ts";
 
-export interface PlainPersonOptions {
-  readonly surroundings: PersonSurroundings<derecho.Message>;
+export interface PlainCallerOptions {
+  readonly surroundings: CallerSurroundings<derecho.Message>;
   readonly nodes: readonly number[];
   /** Returns a number that is unique in the whole run. */
   readonly nextUnique: () => number;
@@ -31,15 +31,15 @@ const refusedTicks = 5;
 const mostAtOnce = 8;
 const encoder = new TextEncoder();
 
-export class PlainPerson implements Person<derecho.Message> {
+export class PlainCaller implements Caller<derecho.Message> {
   readonly resident = {
     busy: false,
     post: (from: Address, message: derecho.Message): void => this.#take(nodeOf(from), message),
     turn: (): void => undefined,
     tick: (): void => this.#tick(),
   };
-  readonly #options: PlainPersonOptions;
-  readonly #surroundings: PersonSurroundings<derecho.Message>;
+  readonly #options: PlainCallerOptions;
+  readonly #surroundings: CallerSurroundings<derecho.Message>;
   #node: number;
   #sequence = 0;
   /** The unanswered messages, by sequence number. */
@@ -53,7 +53,7 @@ export class PlainPerson implements Person<derecho.Message> {
   #isSeen = false;
   #finishing = false;
 
-  constructor(options: PlainPersonOptions) {
+  constructor(options: PlainCallerOptions) {
     this.#options = options;
     this.#surroundings = options.surroundings;
     this.#node = options.surroundings.randomness.pick(options.nodes);

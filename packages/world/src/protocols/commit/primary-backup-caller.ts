@@ -5,12 +5,12 @@
 import { addressOf, type Address } from "@synod/protocol";
 import * as commit from "@synod/protocol/internal/commit";
 import type { Invocation } from "@synod/linearizability";
-import type { Person, PersonSurroundings } from "../../protocol.ts";
+import type { Caller, CallerSurroundings } from "../../protocol.ts";
 
 type Message = commit.primaryBackup.Message;
 
-export interface PrimaryBackupPersonOptions {
-  readonly surroundings: PersonSurroundings<Message>;
+export interface PrimaryBackupCallerOptions {
+  readonly surroundings: CallerSurroundings<Message>;
   readonly servers: readonly Address[];
   /** A small number of keys, so that operations conflict. */
   readonly keys: readonly string[];
@@ -34,7 +34,7 @@ interface Asking {
   ageTicks: number;
 }
 
-export class PrimaryBackupPerson implements Person<Message> {
+export class PrimaryBackupCaller implements Caller<Message> {
   readonly resident = {
     busy: false,
     post: (_from: Address, message: Message): void => this.#take(message),
@@ -42,15 +42,15 @@ export class PrimaryBackupPerson implements Person<Message> {
     tick: (): void => this.#tick(),
   };
   satisfied = false;
-  readonly #options: PrimaryBackupPersonOptions;
-  readonly #surroundings: PersonSurroundings<Message>;
+  readonly #options: PrimaryBackupCallerOptions;
+  readonly #surroundings: CallerSurroundings<Message>;
   #primary: Address | undefined;
   #address: Address;
   #asking: Asking | undefined;
   #asked = 0;
   #finishing = false;
 
-  constructor(options: PrimaryBackupPersonOptions) {
+  constructor(options: PrimaryBackupCallerOptions) {
     this.#options = options;
     this.#surroundings = options.surroundings;
     this.#address = options.surroundings.address;

@@ -5,23 +5,23 @@ import { StoreError, type KeyRange } from "@synod/machines";
 import { nextOf, type Routine, type tellChanges } from "@synod/client/internal/routines";
 import { ChangesChecker } from "../../check/changes.ts";
 import { allKeys } from "../../check/recorded-store.ts";
-import { StorePerson, type StorePersonOptions } from "./store-person.ts";
+import { StoreCaller, type StoreCallerOptions } from "./store-caller.ts";
 
 /** Everything, or the keys that clients with leases write. */
 const ranges: readonly KeyRange[] = [allKeys, { key: Uint8Array.from([115]), end: Uint8Array.from([116]) }];
 
-export interface ChangesPersonOptions extends StorePersonOptions {
+export interface ChangesCallerOptions extends StoreCallerOptions {
   readonly tellChanges: typeof tellChanges;
 }
 
-export class ChangesPerson extends StorePerson {
+export class ChangesCaller extends StoreCaller {
   readonly #tellChanges: typeof tellChanges;
   readonly #range: KeyRange;
   /** The longest pause after a change, in milliseconds. */
   readonly #mostIdle: number;
   readonly #checker: ChangesChecker;
 
-  constructor(options: ChangesPersonOptions) {
+  constructor(options: ChangesCallerOptions) {
     super(options);
     this.#tellChanges = options.tellChanges;
     const { randomness } = options.surroundings;

@@ -7,7 +7,7 @@ import { encodePagedTransaction } from "@synod/store/internal";
 import { ByteWriter } from "@synod/wire";
 import type { Routine } from "@synod/client/internal/routines";
 import { showTransaction } from "../../check/store-answers.ts";
-import { StorePerson } from "./store-person.ts";
+import { StoreCaller } from "./store-caller.ts";
 import { drawTransaction } from "./transactions.ts";
 
 const ttlSeconds: readonly number[] = [1, 1, 2, 5];
@@ -17,7 +17,7 @@ const encoder = new TextEncoder();
 /** How much longer than its time the last lease may exist, in milliseconds with a leader, which may change once more. */
 const latestMs = 5000;
 
-export class LeasePerson extends StorePerson {
+export class LeaseCaller extends StoreCaller {
   #written = 0;
   /** The last leases, of which the older ones have probably ended. */
   #leases: readonly bigint[] = [];

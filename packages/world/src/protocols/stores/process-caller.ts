@@ -5,23 +5,23 @@
 import type { Access, Address, ServiceMessage } from "@synod/protocol";
 import type { SessionOptions } from "@synod/client";
 import type { HostedActor } from "@synod/driver";
-import type { Person, PersonSurroundings } from "../../protocol.ts";
+import type { Caller, CallerSurroundings } from "../../protocol.ts";
 import { ClientProcess } from "./client-process.ts";
 
-export interface ProcessPersonOptions {
-  readonly surroundings: PersonSurroundings<ServiceMessage>;
+export interface ProcessCallerOptions {
+  readonly surroundings: CallerSurroundings<ServiceMessage>;
   readonly access: Access;
   readonly askReplica: SessionOptions["askReplica"];
 }
 
-export abstract class ProcessPerson implements Person<ServiceMessage>, HostedActor<ServiceMessage> {
-  protected readonly surroundings: PersonSurroundings<ServiceMessage>;
+export abstract class ProcessCaller implements Caller<ServiceMessage>, HostedActor<ServiceMessage> {
+  protected readonly surroundings: CallerSurroundings<ServiceMessage>;
   protected process: ClientProcess;
   protected isFinishing = false;
-  readonly #options: ProcessPersonOptions;
+  readonly #options: ProcessCallerOptions;
   #processes = 0;
 
-  constructor(options: ProcessPersonOptions) {
+  constructor(options: ProcessCallerOptions) {
     this.#options = options;
     this.surroundings = options.surroundings;
     this.process = this.#newProcess(options.surroundings.address);

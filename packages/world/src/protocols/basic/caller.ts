@@ -5,7 +5,7 @@
 import { addressOf, type Address } from "@synod/protocol";
 import type * as basic from "@synod/protocol/basic";
 import type { Invocation, Model } from "@synod/linearizability";
-import type { Person, PersonSurroundings } from "../../protocol.ts";
+import type { Caller, CallerSurroundings } from "../../protocol.ts";
 
 /** A register that is written once: the first proposal decides, and every answer is that value. */
 export const decreeModel: Model = {
@@ -33,7 +33,7 @@ interface Asking {
   ageTicks: number;
 }
 
-export class BasicPerson implements Person<basic.Message> {
+export class BasicCaller implements Caller<basic.Message> {
   readonly resident = {
     busy: false,
     post: (_from: Address, message: basic.Message): void => this.#take(message),
@@ -41,7 +41,7 @@ export class BasicPerson implements Person<basic.Message> {
     tick: (): void => this.#tick(),
   };
   satisfied = false;
-  readonly #surroundings: PersonSurroundings<basic.Message>;
+  readonly #surroundings: CallerSurroundings<basic.Message>;
   readonly #nodes: readonly number[];
   #process: number;
   #asking: Asking | undefined;
@@ -49,7 +49,7 @@ export class BasicPerson implements Person<basic.Message> {
   #finishing = false;
   #ticksFinishing = 0;
 
-  constructor(surroundings: PersonSurroundings<basic.Message>, nodes: readonly number[]) {
+  constructor(surroundings: CallerSurroundings<basic.Message>, nodes: readonly number[]) {
     this.#surroundings = surroundings;
     this.#nodes = nodes;
     this.#process = surroundings.history.newProcess();

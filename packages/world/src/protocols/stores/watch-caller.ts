@@ -5,9 +5,9 @@ import { ChangesMissed } from "@synod/client";
 import { nextOf, run, type Told, type watch } from "@synod/client/internal/routines";
 import { byteString } from "@synod/wire/internal";
 import type { WatchChecker } from "../../check/watches.ts";
-import { ProcessPerson, type ProcessPersonOptions } from "./process-person.ts";
+import { ProcessCaller, type ProcessCallerOptions } from "./process-caller.ts";
 
-export interface WatchPersonOptions extends ProcessPersonOptions {
+export interface WatchCallerOptions extends ProcessCallerOptions {
   readonly prefix: string;
   readonly newChecker: (who: string, prefix: string) => WatchChecker;
   readonly watch: typeof watch;
@@ -17,14 +17,14 @@ export interface WatchPersonOptions extends ProcessPersonOptions {
 /** The longest pause after a change, in milliseconds. */
 const paces: readonly number[] = [0, 0, 10, 300];
 
-export class WatchPerson extends ProcessPerson {
-  readonly #options: WatchPersonOptions;
+export class WatchCaller extends ProcessCaller {
+  readonly #options: WatchCallerOptions;
   readonly #checker: WatchChecker;
   readonly #pace: number;
   /** The revision of the last change that it received. */
   #revision: number | undefined;
 
-  constructor(options: WatchPersonOptions) {
+  constructor(options: WatchCallerOptions) {
     super(options);
     this.#options = options;
     this.#checker = options.newChecker(this.name, options.prefix);
@@ -47,10 +47,10 @@ export class WatchPerson extends ProcessPerson {
     const { prefix, reached } = this.#options;
     const from = this.#revision;
     this.#checker.begins(from);
-    const telling = this.#options.watch(this.process.session, prefix, { from });
+    const stream = this.#options.watch(this.process.session, prefix, { from });
     const next = (): void =>
       run(
-        nextOf(telling),
+        nextOf(stream),
         (told) => {
           if (told === undefined) throw new Error("a watch ends, and its client goes on");
           this.#hears(told, next);

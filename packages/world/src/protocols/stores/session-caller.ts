@@ -8,7 +8,7 @@ import { LimitError, Overloaded, type ClientError, type Session, type SessionOpt
 import type { HostedActor } from "@synod/driver";
 import type { Tally } from "../../base/tally.ts";
 import type { Report } from "../../base/violation.ts";
-import type { Person, PersonSurroundings } from "../../protocol.ts";
+import type { Caller, CallerSurroundings } from "../../protocol.ts";
 import { WorkloadError, type Operation, type Workload } from "../../workloads/workload.ts";
 import { drawStaleness, earlierBy } from "./stale-reads.ts";
 
@@ -22,15 +22,15 @@ const callsAtOnce = 20;
 /** The possible delays of a repeated message, in microseconds. */
 const repetitions: readonly number[] = [1000, 100_000, 1_000_000];
 
-export interface SessionPersonOptions {
-  readonly surroundings: PersonSurroundings<ServiceMessage>;
+export interface SessionCallerOptions {
+  readonly surroundings: CallerSurroundings<ServiceMessage>;
   readonly access: Access;
   readonly workload: Workload;
   /** Returns a number that is unique in the whole run. */
   readonly nextUnique: () => number;
   readonly newSession: (options: SessionOptions) => Session;
   /** The address of a client that has left and returns. */
-  readonly comesBack: (surroundings: PersonSurroundings<ServiceMessage>) => Address;
+  readonly comesBack: (surroundings: CallerSurroundings<ServiceMessage>) => Address;
   /** How the client reads from replicas, in a run in which answers may be old. */
   readonly askReplica?: SessionOptions["askReplica"];
   /** The longest pause between two requests. */
@@ -39,10 +39,10 @@ export interface SessionPersonOptions {
   readonly exacting?: { readonly report: Report; readonly reached: Tally } | undefined;
 }
 
-export class SessionPerson implements Person<ServiceMessage>, HostedActor<ServiceMessage> {
+export class SessionCaller implements Caller<ServiceMessage>, HostedActor<ServiceMessage> {
   satisfied = false;
-  readonly #options: SessionPersonOptions;
-  readonly #surroundings: PersonSurroundings<ServiceMessage>;
+  readonly #options: SessionCallerOptions;
+  readonly #surroundings: CallerSurroundings<ServiceMessage>;
   #session: Session;
   #sessions = 0;
   /** The process numbers of the history without a running operation. */
@@ -52,7 +52,7 @@ export class SessionPerson implements Person<ServiceMessage>, HostedActor<Servic
   #isMute = false;
   #asking = false;
 
-  constructor(options: SessionPersonOptions) {
+  constructor(options: SessionCallerOptions) {
     this.#options = options;
     this.#surroundings = options.surroundings;
     this.#session = this.#newSession(options.surroundings.address);
@@ -142,7 +142,7 @@ export class SessionPerson implements Person<ServiceMessage>, HostedActor<Servic
   }
 
   /** Each of these calls has the default deadline. */
-  #askMany({ report, reached }: NonNullable<SessionPersonOptions["exacting"]>): void {
+  #askMany({ report, reached }: NonNullable<SessionCallerOptions["exacting"]>): void {
     reached.count("calls-at-once");
     let waiting = callsAtOnce;
     const settled = (answered: boolean, error?: ClientError): void => {

@@ -6,7 +6,7 @@ import { Cancelled } from "@synod/client";
 import { run, type Lock, type LockLink, type Routine, type takeLock } from "@synod/client/internal/routines";
 import { encodeCas, encodePagedTransaction, readInteger, readPagedReply } from "@synod/store/internal";
 import type { LockChecker } from "../../check/locks.ts";
-import { ProcessPerson, type ProcessPersonOptions } from "./process-person.ts";
+import { ProcessCaller, type ProcessCallerOptions } from "./process-caller.ts";
 import type { ClientProcess } from "./client-process.ts";
 
 const keys = ["lock/a", "lock/b"];
@@ -19,7 +19,7 @@ const delays: readonly number[] = [1, 50, 3000];
 /** The used part of a lock. */
 export type UsedLock = Pick<Lock, "key" | "token" | "isHeld" | "free">;
 
-export interface LockPersonOptions extends ProcessPersonOptions {
+export interface LockCallerOptions extends ProcessCallerOptions {
   readonly checker: LockChecker;
   /** Gives access to the locks, through the session of a process. */
   readonly newLink: (process: ClientProcess) => LockLink;
@@ -27,13 +27,13 @@ export interface LockPersonOptions extends ProcessPersonOptions {
   readonly reached: (name: string) => void;
 }
 
-export class LockPerson extends ProcessPerson {
+export class LockCaller extends ProcessCaller {
   satisfied = false;
-  readonly #options: LockPersonOptions;
+  readonly #options: LockCallerOptions;
   #link: LockLink;
   #written = 0;
 
-  constructor(options: LockPersonOptions) {
+  constructor(options: LockCallerOptions) {
     super(options);
     this.#options = options;
     this.#link = options.newLink(this.process);

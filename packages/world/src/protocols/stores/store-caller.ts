@@ -3,10 +3,10 @@ import { answerTo, run, type Routine } from "@synod/client/internal/routines";
 import type { Report } from "../../base/violation.ts";
 import type { RecordedStore } from "../../check/recorded-store.ts";
 import type { ClientProcess } from "./client-process.ts";
-import { ProcessPerson, type ProcessPersonOptions } from "./process-person.ts";
+import { ProcessCaller, type ProcessCallerOptions } from "./process-caller.ts";
 import { isExpected, type StoreCalls } from "./store-calls.ts";
 
-export interface StorePersonOptions extends ProcessPersonOptions {
+export interface StoreCallerOptions extends ProcessCallerOptions {
   readonly store: RecordedStore;
   readonly longValues: boolean;
   readonly newCalls: (process: ClientProcess) => StoreCalls;
@@ -17,12 +17,12 @@ export interface StorePersonOptions extends ProcessPersonOptions {
 /** The longest pause between two uses, in milliseconds. */
 const mostIdle = 200;
 
-export abstract class StorePerson extends ProcessPerson {
+export abstract class StoreCaller extends ProcessCaller {
   satisfied = false;
-  protected readonly options: StorePersonOptions;
+  protected readonly options: StoreCallerOptions;
   protected calls: StoreCalls;
 
-  constructor(options: StorePersonOptions) {
+  constructor(options: StoreCallerOptions) {
     super(options);
     this.options = options;
     this.calls = options.newCalls(this.process);

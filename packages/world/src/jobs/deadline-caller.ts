@@ -3,11 +3,11 @@ import { CommandRefused, SessionExpired } from "@synod/client";
 import { answerTo, pause, run, type Routine } from "@synod/client/internal/routines";
 import { encodeGet, encodePagedTransaction, readPagedReply, readValue } from "@synod/store/internal";
 import type { Report } from "../base/violation.ts";
-import { ProcessPerson } from "../protocols/stores/process-person.ts";
-import type { JobPersonOptions } from "./job-person.ts";
+import { ProcessCaller } from "../protocols/stores/process-caller.ts";
+import type { JobCallerOptions } from "./job-caller.ts";
 
 export interface DeadlineOptions extends Pick<
-  JobPersonOptions,
+  JobCallerOptions,
   "surroundings" | "access" | "askReplica" | "watched" | "now" | "reached"
 > {
   readonly report: Report;
@@ -18,7 +18,7 @@ export interface DeadlineOptions extends Pick<
 const lasting = { deadlineMs: Infinity };
 const encoder = new TextEncoder();
 
-export class DeadlinePerson extends ProcessPerson {
+export class DeadlineCaller extends ProcessCaller {
   satisfied = false;
   readonly #options: DeadlineOptions;
   #puts = 0;

@@ -5,13 +5,13 @@
 import { addressOf, ballotOwner, nodeOf, type Address, type NodeRole } from "@synod/protocol";
 import * as commit from "@synod/protocol/internal/commit";
 import type { Invocation } from "@synod/linearizability";
-import type { Person, PersonSurroundings } from "../../protocol.ts";
+import type { Caller, CallerSurroundings } from "../../protocol.ts";
 import type { AnyCommitMessage } from "./transaction-watcher.ts";
 
 type Message = commit.TransactionMessage;
 
-export interface TransactionPersonOptions {
-  readonly surroundings: PersonSurroundings<Message>;
+export interface TransactionCallerOptions {
+  readonly surroundings: CallerSurroundings<Message>;
   readonly nodes: readonly number[];
   /** The role that begins and commits transactions. */
   readonly coordinator: NodeRole;
@@ -52,7 +52,7 @@ type Doing =
     }
   | { readonly what: "committing"; readonly transaction: number; readonly writes: readonly Writing[] };
 
-export class TransactionPerson implements Person<Message> {
+export class TransactionCaller implements Caller<Message> {
   readonly resident = {
     busy: false,
     post: (from: Address, message: AnyCommitMessage): void => this.#take(from, message),
@@ -60,15 +60,15 @@ export class TransactionPerson implements Person<Message> {
     tick: (): void => this.#tick(),
   };
   satisfied = false;
-  readonly #options: TransactionPersonOptions;
-  readonly #surroundings: PersonSurroundings<Message>;
+  readonly #options: TransactionCallerOptions;
+  readonly #surroundings: CallerSurroundings<Message>;
   #doing: Doing | undefined;
   #ageTicks = 0;
   #untilTicks = patienceTicks;
   #asked = 0;
   #finishing = false;
 
-  constructor(options: TransactionPersonOptions) {
+  constructor(options: TransactionCallerOptions) {
     this.#options = options;
     this.#surroundings = options.surroundings;
   }
