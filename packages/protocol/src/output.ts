@@ -78,7 +78,7 @@ export interface RoleMachine<Message, Entry extends Message = Message, Delivery 
   /**
    * Log entries before the next restored one are damaged. None of them was about a slot above `through`, which is
    * undefined when that is unknown. A checkpoint follows. Returns whether the role can continue. A role without this
-   * method cannot.
+   * method cannot. No role survives damage in the newest segment: it has the latest promise, which no other node knows.
    */
   lost?(through: number | undefined): boolean;
   /** Whether other nodes still have to replace entries that were damaged here. */
