@@ -157,7 +157,7 @@ export class Store {
     const guarded = this.#guarded(encode);
     const answer = this.#replicated.read(guarded, decode, options);
     if (options?.consistency !== "serializable") return answer;
-    // The read may name a revision that another node has just answered. It then needs a read index.
+    // The read may name a revision that another node has just answered, as Go's STM does. It then needs a read index.
     return answer.catch((failure: unknown) => {
       if (!isRefusal(failure, "futureRevision")) throw failure;
       return this.#replicated.read(guarded, decode, { ...options, consistency: "linearizable" });
