@@ -183,7 +183,8 @@ test("kubeadm grows a cluster with a learner; members are wiped, moved, removed 
     const names = Array.from((await metricsAt(third.metrics)).keys(), (series) => series.replace(/\{.*/, ""));
     expect(names).toEqual(expect.arrayContaining(dashboardMetrics));
   });
-  await plane.ctl(3, `member remove ${voter}`);
+  // It is refused until the third member has reached the second at its new address.
+  await eventually(() => plane.ctl(3, `member remove ${voter}`));
   await members.stop("cp3");
   expect(await plane.list(2)).toEqual([listed[0], [learner, "started", "cp2", second.moved, second.client, "false"]]);
   await eventually(() => plane.ctl(2, "put city Graz"));
