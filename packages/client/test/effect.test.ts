@@ -1,4 +1,4 @@
-import { LimitError } from "@synod/machines";
+import { LimitError, StoreError } from "@synod/machines";
 import * as Cause from "effect/Cause";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
@@ -136,4 +136,12 @@ test("each read passes on how old its answer may be", async () => {
     );
   }
   await expect(Effect.runPromise(store.count("a", options))).rejects.toThrow("staleMs");
+});
+
+test("a full store is a typed error of lock and campaign", async () => {
+  const full = new StoreError("noSpace");
+  const client = Object.assign(new ScriptedClient(async () => undefined), { lock: () => Promise.reject(full) });
+  const store = KeyValue.over(client);
+  for (const taking of [store.lock("report"), store.election("leader").campaign()])
+    expect(await Effect.runPromise(Effect.scoped(Effect.flip(taking)))).toBe(full);
 });

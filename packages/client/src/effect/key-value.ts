@@ -36,7 +36,7 @@ type Data = string | Uint8Array;
 
 export interface ElectionEffects {
   /** Succeeds when this client leads. The client resigns when the scope closes. */
-  campaign(options?: Omit<LockOptions, "signal">): Effect.Effect<Lock, Failure, Scope.Scope>;
+  campaign(options?: Omit<LockOptions, "signal">): Effect.Effect<Lock, StoreFailure, Scope.Scope>;
   /** The client that is the leader; undefined when there is none. */
   readonly leader: Effect.Effect<LockHolder | undefined, Failure>;
   /** The present leader, and then each later one; undefined while there is none. */
@@ -95,7 +95,7 @@ export class KeyValue extends Context.Service<
       options?: Omit<WatchOptions, "signal">,
     ): Stream.Stream<Change, Failure | ChangesMissed>;
     /** Takes a lock once it is free, and releases it when the scope closes. */
-    lock(key: string, options?: Omit<LockOptions, "signal">): Effect.Effect<Lock, Failure, Scope.Scope>;
+    lock(key: string, options?: Omit<LockOptions, "signal">): Effect.Effect<Lock, StoreFailure, Scope.Scope>;
     /** Takes a place of a semaphore once one is free, and releases it when the scope closes. */
     semaphore(key: string, options: Omit<SemaphoreOptions, "signal">): Effect.Effect<Held, StoreFailure, Scope.Scope>;
     /** Waits until `size` clients wait at this barrier. Succeeds with the number of this client among them. */
@@ -139,7 +139,7 @@ export class KeyValue extends Context.Service<
     keys: (prefix, options) => call((signal) => client.keys(prefix, { ...options, signal })),
     entries: (prefix, options) => call((signal) => client.entries(prefix, { ...options, signal })),
     watch: (prefix, options) => streamOf(() => client.watch(prefix, options), isExpected),
-    lock: (key, options) => heldInScope((signal) => client.lock(key, { ...options, signal }), call),
+    lock: (key, options) => heldInScope((signal) => client.lock(key, { ...options, signal }), storeCall),
     semaphore: (key, options) => heldInScope((signal) => client.semaphore(key, { ...options, signal }), storeCall),
     barrier: (key, options) =>
       Effect.suspend(() => {
@@ -156,7 +156,7 @@ export class KeyValue extends Context.Service<
     breakLock: (key) => call((signal) => client.breakLock(key, { signal })),
     holder: (key) => call((signal) => client.holder(key, { signal })),
     election: (key) => ({
-      campaign: (options) => heldInScope((signal) => client.lock(key, { ...options, signal }), call),
+      campaign: (options) => heldInScope((signal) => client.lock(key, { ...options, signal }), storeCall),
       leader: call((signal) => client.election(key).leader({ signal })),
       leaders: streamOf(() => client.election(key).leaders(), isFailure),
     }),
