@@ -130,6 +130,9 @@ test.each([
     const revoking = await ask("certificate", "revoke", join(dir, "node3"), "--dir", dir);
     expect(revoking.stderr).toContain("only 2 of 3 members would run, but 3 must");
   }
+  // A main that has started late may be left out, and then the other one must not fail.
+  if (protocol === "cheap")
+    await expect.poll(async () => (await ask("doctor")).stdout).not.toMatch(/\((no-tolerance|behind)\)/);
   await nodes[1]?.close();
   if (problem === "no-tolerance") await expect.poll(async () => (await ask("put", "a", "2")).code).toBe(0);
   await expect.poll(async () => (await ask("doctor")).stdout).toContain(`(${problem})`);
