@@ -30,7 +30,11 @@ const instances = peers.map((peer, index) => {
     child,
     started: once(createInterface(child.stdout), "line"),
     ended: once(child, "exit").then(async ([code]) => assert(!code, await log)),
-    post: async (path: string) => (await fetch(`http://127.0.0.1:${ports[index]}/${path}`, { method: "POST" })).text(),
+    // The service answers 503 if the cluster is too slow, as during an election. Its requests can be repeated.
+    async post(path: string) {
+      const send = () => fetch(`http://127.0.0.1:${ports[index]}/${path}`, { method: "POST" });
+      for (let status = 503; status === 503;) ({ status } = await send());
+    },
   };
 });
 
