@@ -6,6 +6,7 @@ import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
+import type { RenderedChunk } from "rolldown";
 import { root } from "./workspace.ts";
 
 const folder = join(root, "node_modules", ".synod-threads");
@@ -23,13 +24,32 @@ const scripts: ReadonlyMap<string, string> = new Map([
 /** The path of the bundle for a source file. */
 const asBuilt = (path: string): string => join(folder, path.replace(/\.ts$/, ".js"));
 
+/** What the machines of tests import. A thread would load hundreds of modules for each, which takes longer than its own start. */
+const libraries: ReadonlyMap<string, string> = new Map([
+  ["@synod/machines", "packages/machines/src/index.ts"],
+  ["zod", "node_modules/zod/index.js"],
+]);
+
+/** Each script begins with this. The libraries share no code with it, as in a user's program. */
+const useBundledLibraries = `{
+  const urls = new Map(${JSON.stringify([...libraries].map(([name, path]) => [name, pathToFileURL(asBuilt(path))]))});
+  process.getBuiltinModule("node:module").registerHooks({
+    resolve: (name, context, next) =>
+      next(urls.has(name) && /\\/(apps|packages)\\/[^/]+\\/test\\//.test(context.parentURL) ? urls.get(name) : name, context),
+  });
+}`;
+
 /** Vitest calls this once, before the first test. */
 export async function setup(): Promise<void> {
   const { rolldown } = await import("rolldown");
   const { outputOptions } = await import("./bundle.ts");
   // Without a type, Node would first parse a script as CommonJS.
   replace(join(folder, "package.json"), JSON.stringify({ type: "module" }));
-  for (const [dir, paths] of Map.groupBy(scripts.values(), (path) => dirname(asBuilt(path)))) {
+  const threads = new Set([...scripts.values()].map((path) => join(root, path)));
+  const banner = ({ facadeModuleId }: RenderedChunk): string =>
+    threads.has(facadeModuleId ?? "") ? useBundledLibraries : "";
+  const entries = [...scripts.values(), ...libraries.values()];
+  for (const [dir, paths] of Map.groupBy(entries, (path) => dirname(asBuilt(path)))) {
     const graph = await rolldown({
       input: paths.map((path) => join(root, path)),
       platform: "node",
@@ -37,7 +57,7 @@ export async function setup(): Promise<void> {
       plugins: [{ name: "places", transform: (code, id) => withUrl(code, pathToFileURL(id).href) }],
       resolve: { conditionNames: ["@synod/source", "node", "import"] },
     });
-    const { output } = await graph.generate({ ...outputOptions, dir });
+    const { output } = await graph.generate({ ...outputOptions, dir, banner });
     await graph.close();
     for (const file of output) replace(join(dir, file.fileName), file.type === "chunk" ? file.code : file.source);
   }
