@@ -1,5 +1,5 @@
 import { connect, Unreachable } from "@synod/client";
-import { makeNodeFolder } from "@synod/node/internal";
+import { makeNodeFolder, type Node } from "@synod/node/internal";
 import { limits } from "@synod/protocol";
 import { NetworkTransport } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
@@ -8,9 +8,9 @@ import { existsSync } from "node:fs";
 import { cp, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { connect as dial } from "node:net";
 import { join } from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { patient, soon } from "./patience.ts";
-import { makeFolders, newThreeNodes, startAll } from "./three-nodes.ts";
+import { makeFolders, newThreeNodes, startAll, type ThreeNodes } from "./three-nodes.ts";
 
 test("three nodes serve clients, continue without one, and bring it up to date when it returns", async () => {
   await using world = await newThreeNodes();
@@ -57,32 +57,6 @@ test.each(["multi", "fast", "derecho"])(
     expect(await cluster.client().range({ key: "city" }, patient)).toMatchObject({ count: 0 });
   },
 );
-
-test("the largest values are stored, even several of them in one turn", async () => {
-  await using world = await newThreeNodes();
-  await startAll(world);
-  await using cluster = await world.connect();
-  const client = cluster.client();
-  const value = "x".repeat(limits.largeStoredBytes);
-  const keys = Array.from({ length: 6 }, (_, index) => `key ${index}`);
-  await Promise.all(keys.map((key) => client.put(key, value, patient)));
-  expect(await client.count("", patient)).toBe(6);
-});
-
-test("any node that is recent enough answers a read that allows older data", async () => {
-  await using world = await newThreeNodes();
-  await startAll(world);
-  await using cluster = await world.connect();
-  const client = cluster.client();
-  await client.put("city", "Vienna", patient);
-  await expect
-    .poll(async () => {
-      expect(await client.get("city", { ...patient, staleMs: 60_000 })).toBe("Vienna");
-      const { roles } = await cluster.status();
-      return roles.reduce((sum, { report }) => sum + Number(report?.status.staleReads ?? 0), 0);
-    })
-    .toBeGreaterThan(0);
-});
 
 test("a node without its folder does not start, because it has lost its promises", async () => {
   await using world = await newThreeNodes();
@@ -170,82 +144,6 @@ test("a node whose data folder was restored from a copy does not take part, so t
   expect((await third.status()).roles.every(({ running }) => running)).toBe(true);
 });
 
-test("a client gets its answers however many others come and go", async () => {
-  await using world = await newThreeNodes();
-  await startAll(world);
-  await using cluster = await world.connect();
-  const client = cluster.client();
-  await client.put("city", "Vienna", patient);
-  for (let others = 0; others < 300; others++) {
-    const other = cluster.client();
-    expect(await other.get("city", patient)).toBe("Vienna");
-    other.close();
-  }
-  expect(await client.get("city", patient)).toBe("Vienna");
-});
-
-test.each(["cluster", "token", "nodes", "endpoint"])(
-  "a node survives a greeting whose %s is not text",
-  async (field) => {
-    await using world = await newThreeNodes();
-    await startAll(world);
-    const [{ listen: place } = { listen: { host: "", port: 0 } }] = world.configs;
-    const textless = { toString: 1, valueOf: 1 };
-    for (const endpoint of [2 ** 20 * 8, 17]) {
-      const hello = { synod: { oldest: 1, newest: 1 }, endpoint, instance: "x", about: { [field]: textless } };
-      const text = Buffer.from(JSON.stringify(field === "endpoint" ? { ...hello, endpoint: textless } : hello));
-      const length = Buffer.alloc(4);
-      length.writeUInt32LE(text.length);
-      await new Promise((closed) => {
-        const socket = dial(place, () => socket.write(Buffer.concat([length, text])));
-        socket
-          .on("error", closed)
-          .on("close", closed)
-          .on("data", () => socket.destroy());
-      });
-    }
-    await using cluster = await world.connect(world.endpoints.slice(0, 1));
-    await expect.poll(() => cluster.ask(1, "status")).toMatchObject({ node: 1 });
-    expect(world.notices.filter((notice) => notice.includes("ended"))).toEqual([]);
-  },
-);
-
-test("a node answers a thousand questions at once, refuses a flood of them, and recovers", async () => {
-  await using world = await newThreeNodes();
-  const [node] = await startAll(world);
-  await using cluster = await world.connect(world.endpoints.slice(0, 1));
-  await expect.poll(() => cluster.ask(1, "status")).toMatchObject({ node: 1 });
-  const askMany = (length: number) => Array.from({ length }, () => cluster.ask(1, "status"));
-  const status = node && vi.spyOn(node, "status");
-  await Promise.all(askMany(1000));
-  expect(status?.mock.calls.length).toBeLessThan(500);
-
-  const slow = Promise.withResolvers<string | undefined>();
-  const answer = node && vi.spyOn(node, "answer").mockReturnValue(slow.promise);
-  void Promise.allSettled(askMany(4096));
-  await expect(cluster.ask(1, "status")).rejects.toThrow("node 1 has too many questions waiting");
-  answer?.mockRestore();
-  slow.resolve(undefined);
-  await expect.poll(() => cluster.ask(1, "status")).toMatchObject({ node: 1 });
-  await expect(cluster.ask(1, "status", { long: "x".repeat(20_000) })).rejects.toThrow("at most 16384 characters");
-});
-
-test("leadership can be transferred to a given node", async () => {
-  await using world = await newThreeNodes();
-  await startAll(world);
-  await using cluster = await world.connect();
-  const client = cluster.client();
-  await client.put("city", "Vienna", patient);
-  const { leader } = await cluster.status();
-  const next = (leader % 3) + 1;
-  // A successor that is late is passed over, and a leader that is late replaced.
-  await vi.waitFor(async () => {
-    await cluster.transferLeadership(next, patient);
-    expect((await cluster.status()).leader).toBe(next);
-  }, soon);
-  expect(await client.get("city", patient)).toBe("Vienna");
-});
-
 test("a node that is reached under a second name is called only once", async () => {
   await using world = await newThreeNodes();
   await makeFolders(world);
@@ -260,4 +158,104 @@ test("a node that is reached under a second name is called only once", async () 
   // By then another call would have come, too.
   await expect.poll(async () => (await cluster.status()).roles.some(({ running }) => running)).toBe(true);
   expect(calls).toBe(1);
+});
+
+describe("while all nodes run", () => {
+  let world: ThreeNodes;
+  let node: Node | undefined;
+  beforeAll(async () => {
+    world = await newThreeNodes();
+    [node] = await startAll(world);
+  });
+  afterAll(() => world[Symbol.asyncDispose]());
+
+  test("the largest values are stored, even several of them in one turn", async () => {
+    await using cluster = await world.connect();
+    const client = cluster.client();
+    const value = "x".repeat(limits.largeStoredBytes);
+    const keys = Array.from({ length: 6 }, (_, index) => `key ${index}`);
+    await Promise.all(keys.map((key) => client.put(key, value, patient)));
+    expect(await client.count("key ", patient)).toBe(6);
+  });
+
+  test("any node that is recent enough answers a read that allows older data", async () => {
+    await using cluster = await world.connect();
+    const client = cluster.client();
+    await client.put("city", "Vienna", patient);
+    await expect
+      .poll(async () => {
+        expect(await client.get("city", { ...patient, staleMs: 60_000 })).toBe("Vienna");
+        const { roles } = await cluster.status();
+        return roles.reduce((sum, { report }) => sum + Number(report?.status.staleReads ?? 0), 0);
+      })
+      .toBeGreaterThan(0);
+  });
+
+  test("a client gets its answers however many others come and go", async () => {
+    await using cluster = await world.connect();
+    const client = cluster.client();
+    await client.put("city", "Vienna", patient);
+    for (let others = 0; others < 300; others++) {
+      const other = cluster.client();
+      expect(await other.get("city", patient)).toBe("Vienna");
+      other.close();
+    }
+    expect(await client.get("city", patient)).toBe("Vienna");
+  });
+
+  test("leadership can be transferred to a given node", async () => {
+    await using cluster = await world.connect();
+    const client = cluster.client();
+    await client.put("city", "Vienna", patient);
+    const { leader } = await cluster.status();
+    const next = (leader % 3) + 1;
+    // A successor that is late is passed over, and a leader that is late replaced.
+    await vi.waitFor(async () => {
+      await cluster.transferLeadership(next, patient);
+      expect((await cluster.status()).leader).toBe(next);
+    }, soon);
+    expect(await client.get("city", patient)).toBe("Vienna");
+  });
+
+  test.each(["cluster", "token", "nodes", "endpoint"])(
+    "a node survives a greeting whose %s is not text",
+    async (field) => {
+      const [{ listen: place } = { listen: { host: "", port: 0 } }] = world.configs;
+      const textless = { toString: 1, valueOf: 1 };
+      for (const endpoint of [2 ** 20 * 8, 17]) {
+        const hello = { synod: { oldest: 1, newest: 1 }, endpoint, instance: "x", about: { [field]: textless } };
+        const text = Buffer.from(JSON.stringify(field === "endpoint" ? { ...hello, endpoint: textless } : hello));
+        const length = Buffer.alloc(4);
+        length.writeUInt32LE(text.length);
+        await new Promise((closed) => {
+          const socket = dial(place, () => socket.write(Buffer.concat([length, text])));
+          socket
+            .on("error", closed)
+            .on("close", closed)
+            .on("data", () => socket.destroy());
+        });
+      }
+      await using cluster = await world.connect(world.endpoints.slice(0, 1));
+      await expect.poll(() => cluster.ask(1, "status")).toMatchObject({ node: 1 });
+      expect(world.notices.filter((notice) => notice.includes("ended"))).toEqual([]);
+    },
+  );
+
+  test("a node answers a thousand questions at once, refuses a flood of them, and recovers", async () => {
+    await using cluster = await world.connect(world.endpoints.slice(0, 1));
+    await expect.poll(() => cluster.ask(1, "status")).toMatchObject({ node: 1 });
+    const askMany = (length: number) => Array.from({ length }, () => cluster.ask(1, "status"));
+    const status = node && vi.spyOn(node, "status");
+    await Promise.all(askMany(1000));
+    expect(status?.mock.calls.length).toBeLessThan(500);
+
+    const slow = Promise.withResolvers<string | undefined>();
+    const answer = node && vi.spyOn(node, "answer").mockReturnValue(slow.promise);
+    void Promise.allSettled(askMany(4096));
+    await expect(cluster.ask(1, "status")).rejects.toThrow("node 1 has too many questions waiting");
+    answer?.mockRestore();
+    slow.resolve(undefined);
+    await expect.poll(() => cluster.ask(1, "status")).toMatchObject({ node: 1 });
+    await expect(cluster.ask(1, "status", { long: "x".repeat(20_000) })).rejects.toThrow("at most 16384 characters");
+  });
 });
