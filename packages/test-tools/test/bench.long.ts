@@ -3,18 +3,29 @@
  */
 import { protocols } from "@synod/actors";
 import * as Effect from "effect/Effect";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import type { BenchReport } from "../src/bench/bench.ts";
 import { measure } from "../src/bench/goals/measure-goals.ts";
-import { linesOf, run } from "../../../apps/synod/test/program.ts";
+import { Meter } from "../src/bench/measure.ts";
+import { linesOf, run, type Ended } from "../../../apps/synod/test/program.ts";
+import { runHere } from "../../../apps/synod/test/run-here.ts";
 
 /** One protocol for each kind of service. */
 const loaded = await Promise.all(Array.from(protocols.values(), (load) => load()));
 const oneOfEach = [...new Map(loaded.map(({ service, name }) => [service, name])).values()];
 
+/** Even `--seconds 1` keeps all cores busy for three seconds. Here each round ends when it has as many answers as clients. */
+async function runBriefly(words: readonly string[]): Promise<Ended> {
+  const { round } = Meter.prototype;
+  using _ = vi.spyOn(Meter.prototype, "round").mockImplementation(function (this: Meter, seconds, connectWith) {
+    return round.call(this, seconds / 25, connectWith);
+  });
+  return await runHere(words);
+}
+
 describe("bench", () => {
   test.each(oneOfEach)("%s with the default number of clients", async (protocol) => {
-    const { code, stdout, stderr } = await run(["bench", "--protocol", protocol, "--seconds", "1", "--json"]);
+    const { code, stdout, stderr } = await runBriefly(["bench", "--protocol", protocol, "--seconds", "1", "--json"]);
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
     const report = JSON.parse(stdout) as BenchReport;
     expect(report).toMatchObject({ protocol, durable: true });
@@ -34,7 +45,9 @@ describe("bench", () => {
     "--operation $operation is measured, and names flags without an effect",
     async ({ operation, ignored, notices }) => {
       const asked = ["bench", "--operation", operation, "--clients", "8", ...ignored];
-      const { code, stdout, stderr } = await run([...asked, "--seconds", "1", "--volatile", "--json"]);
+      // The machine of `command` has a bundle of its own in the built program.
+      const start = operation === "command" ? run : runBriefly;
+      const { code, stdout, stderr } = await start([...asked, "--seconds", "1", "--volatile", "--json"]);
       expect([code, linesOf(stderr)]).toEqual([0, notices]);
       expect(JSON.parse(stdout)).toMatchObject({
         operation,
@@ -64,7 +77,7 @@ describe("bench", () => {
     const report = JSON.parse(stdout);
     expect(report).toMatchObject({ nodes: 3, senders: 2, clients: 2, operations: isSome, ratioToFloor: isSome });
     expect(report).toMatchObject({ opsPerSecond: report.messagesPerSecond, messagesPerCommand: isSome });
-    const refused = await run([...words, "--nodes", "1"]);
+    const refused = await runHere([...words, "--nodes", "1"]);
     expect(refused).toMatchObject({
       code: 1,
       stderr: expect.stringContaining("--senders 2: there are only 1 members"),
@@ -72,7 +85,7 @@ describe("bench", () => {
   });
 
   test("an operation of the store is refused if the protocol has no store", async () => {
-    const { code, stderr } = await run(["bench", "--protocol", "commit", "--operation", "get"]);
+    const { code, stderr } = await runHere(["bench", "--protocol", "commit", "--operation", "get"]);
     expect(code).toBe(1);
     expect(stderr).toContain("commit has no key-value store");
   });
