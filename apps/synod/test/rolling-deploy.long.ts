@@ -17,13 +17,14 @@ const visits = `defineMachine(import.meta, { name: "visits", version: 1, initial
 
 function service(shop: string, hasVisits = false): string {
   return `import { defineMachine, joinCluster } from "synod";
+  import { once } from "node:events";
   const shop = defineMachine(import.meta, { name: "shop", ${shop} });
   const visits = ${hasVisits ? visits : undefined};
   const cluster = await joinCluster({ machines: visits ? [shop, visits] : [shop] });
   const [orders, options] = [cluster.clientOf(shop), { deadlineMs: 60_000 }];
   let isRunning = true;
   process.once("SIGTERM", () => (isRunning = false));
-  while (isRunning) {
+  for (; isRunning; await once(process.stdin, "data")) {
     try {
       if (visits) await cluster.clientOf(visits).add(undefined, options);
       const [number, version, code] = await orders.sell(undefined, options);
@@ -34,6 +35,7 @@ function service(shop: string, hasVisits = false): string {
       console.log("failed:", failure.message);
     }
   }
+  process.stdin.destroy();
   await cluster.close();`;
 }
 
@@ -56,6 +58,11 @@ test("a rolling deploy fails no call, and no call is run by older code", { timeo
 
   const all: { readonly release: Release; readonly program: Program }[] = [];
   const running = new Map<number, Program>();
+  // An instance calls its machines when it gets a line. At full speed, they would slow the start of the next one.
+  let isOver = false;
+  const request = (): boolean => (running.forEach((program) => program.send("\n")), isOver);
+  const requesting = vi.waitUntil(request, { timeout: 600_000, interval: 100 });
+  onTestFinished(async () => void ((isOver = true), await requesting));
   /** Waits until each instance has made further calls. */
   const goOn = (count: number) =>
     Promise.all([...running.values()].map((program) => program.answered(program.rest().length + count)));
@@ -88,7 +95,7 @@ test("a rolling deploy fails no call, and no call is run by older code", { timeo
   const leaderships = async (): Promise<number> =>
     (await cluster.status()).roles.reduce((sum, { report }) => sum + Number(report?.status["leaderships"] ?? 0), 0);
   const before = await leaderships();
-  await goOn(50);
+  await goOn(30);
   // On a busy machine, there may be an election.
   expect((await leaderships()) - before).toBeLessThanOrEqual(4);
   await Promise.any([0, 1].map(async (peer) => running.get(peer)?.noticed(/migrate failed: a typo/)));
