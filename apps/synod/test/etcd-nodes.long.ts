@@ -1,30 +1,29 @@
 /** Three processes that serve clients of etcd, far apart or with some of them down. */
 import { freePorts } from "@synod/transports/network";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { newFolder, Program } from "./program.ts";
 import { runHere } from "./run-here.ts";
 import { type Answer, Member, newCluster } from "./etcd-processes.ts";
 
-test("values of 1 MB are written over connections on which they take longer than the election timeout", async () => {
-  // The relay pauses after each piece of about 64 KiB.
+test("over slow connections, neither values of 1 MB nor those of a thousand callers are sent again and again", async () => {
+  // The relay pauses after each piece of about 64 KiB, so 1 MB takes longer than the election timeout.
   const start = await newCluster(60);
   const members = await Promise.all([start(1), start(2), start(3)]);
-  const value = Buffer.alloc(1_000_000).toString("base64");
+  const sentBytes = async (): Promise<number> =>
+    (await Promise.all(members.map((member) => member.bytesToNodes()))).reduce((sum, bytes) => sum + bytes);
+  const large = Buffer.alloc(1_000_000).toString("base64");
   for (const member of members) {
     await expect.poll(() => member.post("kv/put", { key: "YQ==" })).toHaveProperty("header");
-    expect(await member.post("kv/put", { key: "bA==", value })).toHaveProperty("header");
+    expect(await member.post("kv/put", { key: "bA==", value: large })).toHaveProperty("header");
   }
   // Each of the three values goes to two nodes.
-  const sent = await Promise.all(members.map((member) => member.bytesToNodes()));
-  expect(sent.reduce((sum, bytes) => sum + bytes)).toBeLessThan(2 * 6_000_000);
-});
+  expect(await sentBytes()).toBeLessThan(2 * 6_000_000);
 
-test("a thousand callers write over slow connections, and their values are not sent again and again", async () => {
-  const start = await newCluster(60);
-  const members = await Promise.all([start(1), start(2), start(3)]);
+  // A node that reads has received the large values.
   for (const member of members)
-    await expect.poll(() => member.post("kv/put", { key: "YQ==" })).toHaveProperty("header");
+    await expect.poll(() => member.post("kv/range", { key: "YQ==" })).toHaveProperty("header");
+  const before = await sentBytes();
   const value = Buffer.alloc(2000).toString("base64");
   const write = async (member: Member): Promise<void> => {
     for (let times = 0; times < 2; times++)
@@ -32,11 +31,10 @@ test("a thousand callers write over slow connections, and their values are not s
   };
   await Promise.all(members.flatMap((member) => Array.from({ length: 334 }, () => write(member))));
   // Each of the 4 MB goes to two nodes, and two thirds of them to the leader first.
-  const sent = await Promise.all(members.map((member) => member.bytesToNodes()));
-  expect(sent.reduce((sum, bytes) => sum + bytes)).toBeLessThan(1.5 * (8_000_000 + 2_700_000));
+  expect((await sentBytes()) - before).toBeLessThan(1.5 * (8_000_000 + 2_700_000));
 });
 
-test("one stream keeps 10,000 leases of 10 s alive for a user, with nodes 5 ms apart", async ({ annotate }) => {
+test("one stream keeps 10,000 leases of 10 s alive for a user, with nodes 5 ms apart", async () => {
   const start = await newCluster(5);
   const [member] = await Promise.all([start(1), start(2), start(3)]);
   await expect.poll(() => member.get("/readyz")).toBe(200);
@@ -50,7 +48,10 @@ test("one stream keeps 10,000 leases of 10 s alive for a user, with nodes 5 ms a
   const login = { authorization: String(token) };
   const renewals = member.stream("lease/keepalive", login);
   const leases: object[] = [];
+  let renewedMs = performance.now();
+  const isDue = (): boolean => performance.now() - renewedMs > 2500;
   const renewAll = async (): Promise<void> => {
+    renewedMs = performance.now();
     renewals.send(leases);
     let alive = 0;
     for (let left = leases.length; left > 0; left--) if ((await renewals.next()).result?.["TTL"] === "10") alive += 1;
@@ -59,12 +60,10 @@ test("one stream keeps 10,000 leases of 10 s alive for a user, with nodes 5 ms a
   while (leases.length < 10_000) {
     const grants = Array.from({ length: 1000 }, () => member.post("lease/grant", { TTL: 10 }, login));
     leases.push(...(await Promise.all(grants)).map(({ ID }) => ({ ID })));
-    await renewAll();
+    if (isDue()) await renewAll();
   }
-  const since = performance.now();
-  let rounds = 0;
-  for (; performance.now() - since < 11_000; rounds++) await renewAll();
-  await annotate(`${Math.round((1000 * rounds * leases.length) / (performance.now() - since))} renewals in 1 s`);
+  for (const since = performance.now(); performance.now() - since < 11_000;)
+    await vi.waitUntil(isDue, 10_000).then(renewAll);
 });
 
 test("streams that require a leader outlast an election and end with the majority, and the status says so", async () => {
@@ -230,10 +229,29 @@ test("deleted keys are listed as of their revision after a node has missed them,
   expect(answers).toMatchObject(some.map((record) => ({ kvs: [record] })));
 });
 
-test("a thousand callers list leased keys after a lost majority and a restart, with a node down", async () => {
+test("a new cluster is ready with two of three nodes, serves every kind of call, and lists leased keys after a restart", async () => {
   const start = await newCluster(0);
-  const [first, second] = await Promise.all([start(1), start(2)]);
+  const first = await start(1);
+  expect([await first.get("/livez"), await first.get("/readyz")]).toEqual([200, 503]);
+  const second = await start(2);
   await expect.poll(() => first.get("/readyz")).toBe(200);
+  const key = btoa("k".repeat(2000));
+  const watch = first.stream("watch");
+  watch.send([{ create_request: { key } }]);
+  await watch.next();
+  for (const [path, body] of [
+    ["lease/grant", { ID: 7, TTL: 60 }],
+    ["kv/txn", { success: [{ request_put: { key, lease: 7 } }] }],
+    ["lock/lock", { name: btoa("mutex"), lease: 7 }],
+    ["kv/compaction", { revision: 2 }],
+    ["auth/user/add", { name: "root", password: "secret" }],
+    ["cluster/member/list", {}],
+    ["maintenance/status", {}],
+  ] as const) {
+    expect(await first.post(path, body), path).toHaveProperty("header");
+  }
+  expect(await watch.next()).toMatchObject({ result: { events: [{ kv: { key } }] } });
+
   const ids = [1n, 2n ** 31n, 2n ** 32n, 7_587_869_753_155_676_423n, -5n].map(String);
   const kvs = ids.map((lease, at) => ({ key: btoa(`l${at}`), value: btoa(lease), lease }));
   for (const record of kvs) {
@@ -250,30 +268,6 @@ test("a thousand callers list leased keys after a lost majority and a restart, w
   expect(await restarted.post("kv/range", range)).toMatchObject({ kvs });
   const lists = await Promise.all(Array.from({ length: 1000 }, () => restarted.list()));
   expect(lists.map((values) => values.map(String))).toEqual(Array(1000).fill(ids));
-});
-
-test("a new cluster is ready with two of three nodes, and then serves every kind of call", async () => {
-  const start = await newCluster(0);
-  const member = await start(1);
-  expect([await member.get("/livez"), await member.get("/readyz")]).toEqual([200, 503]);
-  await start(2);
-  await expect.poll(() => member.get("/readyz")).toBe(200);
-  const key = btoa("k".repeat(2000));
-  const watch = member.stream("watch");
-  watch.send([{ create_request: { key } }]);
-  await watch.next();
-  for (const [path, body] of [
-    ["lease/grant", { ID: 7, TTL: 60 }],
-    ["kv/txn", { success: [{ request_put: { key, lease: 7 } }] }],
-    ["lock/lock", { name: btoa("lock"), lease: 7 }],
-    ["kv/compaction", { revision: 2 }],
-    ["auth/user/add", { name: "root", password: "secret" }],
-    ["cluster/member/list", {}],
-    ["maintenance/status", {}],
-  ] as const) {
-    expect(await member.post(path, body), path).toHaveProperty("header");
-  }
-  expect(await watch.next()).toMatchObject({ result: { events: [{ kv: { key } }] } });
 });
 
 test.for(["up", "node"])("synod %s has a flag for the history", async (command) => {
