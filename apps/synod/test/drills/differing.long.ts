@@ -2,7 +2,7 @@
 import type { RemoteCluster } from "@synod/client";
 import { afterEach, expect, test, vi } from "vitest";
 import { all, Drill, patiently } from "./drill.ts";
-import { tillFlags, tillOf } from "./till.ts";
+import { tillFlags, tillOf } from "./till-client.ts";
 
 afterEach(() => void vi.unstubAllEnvs());
 

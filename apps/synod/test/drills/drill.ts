@@ -10,6 +10,7 @@ import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished, vi } from "vitest";
 import { program } from "../program.ts";
+import { runHere } from "../run-here.ts";
 
 export const all: readonly number[] = [0, 1, 2];
 export const patiently = { timeout: 120_000, interval: 100 };
@@ -51,8 +52,9 @@ export class Drill {
   /** Prepares a cluster, and starts nothing. */
   static async of(kind: "init" | "peers", initFlags: readonly string[] = []): Promise<Drill> {
     const drill = new Drill(kind, await freePorts(9));
-    const hosts = all.map((index) => `--host ${index + 1}=${drill.addressOf(index)}`);
-    if (kind === "init") await drill.run(`synod init --dir D ${[...hosts, ...initFlags].join(" ")}`);
+    const hosts = all.flatMap((index) => ["--host", `${index + 1}=${drill.addressOf(index)}`]);
+    const init = ["init", "--dir", drill.path("D"), ...hosts, ...initFlags];
+    if (kind === "init") expect(await runHere(init)).toMatchObject({ code: 0 });
     else writeFileSync(drill.path("secret"), "q3Zr8Kc1VbN0xT7uLw5YhD2mPa9sEo4GjR6fIn+XtBk=\n");
     return drill;
   }

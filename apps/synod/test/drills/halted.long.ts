@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { program } from "../program.ts";
 import { all, Drill, patiently } from "./drill.ts";
-import { tillFlags, tillOf } from "./till.ts";
+import { tillFlags, tillOf } from "./till-client.ts";
 
 const code = tillFlags.join(" ");
 const why = "apply of the state machine till/1 failed: Maximum call stack size exceeded";

@@ -1,10 +1,9 @@
 /** A state machine in place of the store, whose code a test edits between two starts, with variables. */
-import { jsonCodec, type RemoteCluster } from "@synod/client";
 import { jsonMachine } from "@synod/machines";
 
 const { TILL_FACTOR = "1", TILL_MAX_DEPTH = "Infinity", TILL_EXTRA_DEPTH = "0" } = process.env;
 
-type Command = number | "random" | { readonly depth: number };
+export type Command = number | "random" | { readonly depth: number };
 
 const countDown = (depth: number): number => (depth === 0 ? 0 : 1 + countDown(depth - 1));
 
@@ -20,7 +19,3 @@ export const newTill = () =>
     },
     query: ({ sum }) => sum,
   });
-
-export const tillFlags = ["--machine-module", import.meta.filename, "--machine-factory", "newTill"];
-
-export const tillOf = (cluster: RemoteCluster) => cluster.machineClient(jsonCodec<Command, number, null, number>());
