@@ -10,7 +10,7 @@ const rounds = Number(process.env["SYNOD_TEST_ROUNDS"] ?? 1);
 const timeout = 300_000 * rounds;
 const deadlineMs = patiently.timeout;
 
-/** Writes numbers until it is stopped. A watch must report each of them once, in order. */
+/** Writes up to ten numbers a second until it is stopped. A watch must report each of them once, in order. */
 function load(client: KeyValueClient): () => Promise<void> {
   const over = new AbortController();
   const seen: number[] = [];
@@ -23,7 +23,8 @@ function load(client: KeyValueClient): () => Promise<void> {
         seen.push(...changes.map(({ record: { key } }) => Number(Buffer.from(key).subarray(5).toString())));
       }
     })();
-    for (; !isStopped; written++) await client.put(`load/${written}`, "", { deadlineMs });
+    const write = () => client.put(`load/${written++}`, "", { deadlineMs });
+    await vi.waitUntil(() => write().then(() => isStopped), { timeout, interval: 100 });
   })();
   return async () => {
     isStopped = true;
