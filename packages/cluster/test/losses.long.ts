@@ -28,7 +28,7 @@ async function start(options: ClusterOptions): Promise<Started> {
 /** The folder of a cluster that was used and stopped. */
 async function usedFolder(options: ClusterOptions = {}): Promise<string> {
   const data = newFolder();
-  await using cluster = await Cluster.start({ placement: "node", ...options, data });
+  await using cluster = await Cluster.start({ placement: "cluster", ...options, data });
   const client = cluster.client();
   await vi.waitFor(async () => {
     await client.put("a", "1", patient);

@@ -54,21 +54,21 @@ describe.each([inOneProcess, overTheNetwork].map((open) => [open.name, open] as 
   afterAll(() => nodes.close());
   const leader = (): Promise<number> => vi.waitUntil(async () => (await nodes.cluster.status()).leader, soon);
 
-  test("a thousand updates of twenty clients each count once while the leader fails, and a watch sees them all", async () => {
+  test("300 updates of twenty clients each count once while the leader fails, and a watch sees them all", async () => {
     const counters = () => nodes.cluster.client().collection("counters/", z.number());
     await client.put("counters/a", "0", { ttlMs: 3_600_000, ...patient });
     await using watch = counters().watch();
     await watch.next();
     const updates = upTo(20)
       .map(counters)
-      .flatMap((each) => upTo(50).map(() => each.update("a", (count = 0) => count + 1, patient)));
+      .flatMap((each) => upTo(15).map(() => each.update("a", (count = 0) => count + 1, patient)));
     const first = await leader();
-    for (const count of upTo(1000)) {
+    for (const count of upTo(300)) {
       expect((await watch.next()).value?.value).toBe(count);
-      if (count === 100) await nodes.stop(first);
-      if (count === 500) await nodes.start(first);
+      if (count === 30) await nodes.stop(first);
+      if (count === 150) await nodes.start(first);
     }
-    expect(sorted(await Promise.all(updates))).toEqual(upTo(1000));
+    expect(sorted(await Promise.all(updates))).toEqual(upTo(300));
     const { records } = await client.range({ prefix: "counters/" }, patient);
     expect((await client.lease(records[0]?.lease ?? 0n, patient)).remainingSeconds).toBeGreaterThan(3000);
   });

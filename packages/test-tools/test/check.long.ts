@@ -50,7 +50,7 @@ test("without a violation, the JSON report contains the counts", async () => {
 });
 
 test("with --seconds, the seeds are new", async () => {
-  const { code, stdout } = await runHere(["check", "--seconds", "1", "--json"]);
+  const { code, stdout } = await runHere(["check", "--protocol", "basic", "--seconds", "1", "--json"]);
   const { seeds, firstSeed, wallSeconds } = parse<CheckReport>(stdout);
   expect(code).toBe(0);
   expect(seeds).toBeGreaterThan(0);

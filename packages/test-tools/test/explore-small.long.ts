@@ -1,7 +1,7 @@
 /**
  * Tests `synod explore` with small bounds: it visits all states, and finds a mistake with the fewest steps.
  */
-import { exhibits, filmSteps, smallBasic, SmallRun, type Target } from "@synod/museum/internal";
+import { casesOf, exhibits, filmSteps, limitsOf, smallBasic, SmallRun, type Target } from "@synod/museum/internal";
 import * as Effect from "effect/Effect";
 import * as Fiber from "effect/Fiber";
 import type { Pool } from "../src/check/pool.ts";
@@ -25,11 +25,18 @@ test("all states of a small cluster obey the rules", async () => {
 });
 
 test("the built program visits the same states as the sources, although the bundler renames classes", async () => {
-  const words = ["explore", "fast", "--json"];
-  const reports = [await runBuilt(words), await runHere(words)].map(
-    ({ stdout }) => JSON.parse(stdout) as ExploreReport,
-  );
-  expect(reports[0]?.cases).toEqual(reports[1]?.cases);
+  const target = { kind: "protocol", name: "fast" } as const;
+  const { cases } = JSON.parse((await runBuilt(["explore", "fast", "--json"])).stdout) as ExploreReport;
+  const ofSources = Object.entries(casesOf(target)).map(([name, what]) => {
+    const { bounds, states } = explore({
+      target,
+      begins: name,
+      ...limitsOf(target),
+      visited: new SharedArrayBuffer(4),
+    });
+    return { name, what, bounds, states };
+  });
+  expect(cases).toEqual(ofSources);
 });
 
 test.each(["after", "during"])(
