@@ -4,6 +4,7 @@
  */
 import { parseArgs } from "node:util";
 import { backups } from "./backups.ts";
+import { calls } from "./calls/calls.ts";
 import { etcdLoads } from "./etcd-loads.ts";
 import { largeStore } from "./large-store.ts";
 import { machines } from "./machines.ts";
@@ -22,6 +23,7 @@ const sections: Readonly<Record<string, () => Promise<readonly string[]>>> = {
   etcd: etcdLoads,
   "large-store": largeStore,
   "own-client": ownClient,
+  calls,
   placements: () => placementsBeside(values["all-libraries"] === true),
   machines,
   workflows,

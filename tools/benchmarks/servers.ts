@@ -30,11 +30,17 @@ const run = promisify(execFile);
 const startMs = 60_000;
 const quotaBytes = 8 * 2 ** 30;
 
-export async function withServers<Result>(store: Store, use: (servers: Servers) => Promise<Result>): Promise<Result> {
+/** @param flags further ones for the nodes of Synod */
+export async function withServers<Result>(
+  store: Store,
+  use: (servers: Servers) => Promise<Result>,
+  flags: readonly string[] = [],
+): Promise<Result> {
   const folder = mkdtempSync(join(scratch, "servers-"));
   const places = (await freePorts(6)).map((port) => `127.0.0.1:${port}`);
   const [endpoints, peers] = [places.slice(0, 3), places.slice(3)];
-  const servers = store === "etcd" ? etcdMembers(folder, endpoints, peers) : await synodNodes(folder, endpoints, peers);
+  const servers =
+    store === "etcd" ? etcdMembers(folder, endpoints, peers) : await synodNodes(folder, endpoints, peers, flags);
   try {
     await Promise.all(servers.map((server) => server.start()));
     for (const endpoint of endpoints) await untilHealthy(endpoint);
@@ -58,7 +64,12 @@ export async function withServers<Result>(store: Store, use: (servers: Servers) 
   }
 }
 
-async function synodNodes(folder: string, endpoints: readonly string[], peers: readonly string[]): Promise<Server[]> {
+async function synodNodes(
+  folder: string,
+  endpoints: readonly string[],
+  peers: readonly string[],
+  flags: readonly string[],
+): Promise<Server[]> {
   const hosts = peers.flatMap((peer, index) => ["--host", `${index + 1}=${peer}`]);
   await run(process.execPath, [synod, "init", "--dir", join(folder, "nodes"), ...hosts]);
   return endpoints.map(
@@ -66,6 +77,7 @@ async function synodNodes(folder: string, endpoints: readonly string[], peers: r
       new Server(process.execPath, [
         ...[synod, "node", "--config", join(folder, "nodes", `node${index + 1}`, "node.yaml")],
         ...["--etcd", endpoint, "--etcd-tls", "plain", "--observe", "127.0.0.1:0", `--quota-bytes=${quotaBytes}`],
+        ...flags,
       ]),
   );
 }

@@ -1,9 +1,9 @@
 /** A service that defines a workflow of three empty steps, starts its runs and awaits them. It prints its figures as JSON. */
 import { connect } from "@synod/client";
 import { loadClientConfigPromise } from "@synod/node";
-import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import { childrenOf, coreSeconds } from "./processor-time.ts";
 import { median } from "./series.ts";
 
 /** With the processes of its servers. */
@@ -65,27 +65,13 @@ async function load({ runOnce }: Service, count: number, seconds: number): Promi
   return durations;
 }
 
-/** The processor time of this process, of the servers, and of their child processes, whether these run or have ended. */
-function coreSeconds(pids: readonly number[]): number {
-  const { user, system } = process.cpuUsage();
-  const children = (pid: number): string[] =>
-    readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
-  // Linux counts in hundredths of a second. After the name and 11 fields come its own two times, and those of ended children.
-  const ticks = [...pids, ...pids.flatMap(children)].flatMap((pid) =>
-    readFileSync(`/proc/${pid}/stat`, "utf8")
-      .replace(/^.*\) /s, "")
-      .split(" ")
-      .slice(11, 15),
-  );
-  return (user + system) / 1e6 + ticks.reduce((sum, each) => sum + Number(each), 0) / 100;
-}
-
 const target: Target = JSON.parse(process.argv[2] ?? "");
+const usedSeconds = (): number => coreSeconds([...target.pids, ...target.pids.flatMap(childrenOf)]);
 const service = await (target.system === "Synod" ? inSynod(target.client) : inDbos(target.folder, target.url));
 // The first seconds include the time to compile the code.
 await load(service, callers, 5);
-const before = coreSeconds(target.pids);
-const runsPerCoreSecond = (await load(service, callers, 8)).length / (coreSeconds(target.pids) - before);
+const before = usedSeconds();
+const runsPerCoreSecond = (await load(service, callers, 8)).length / (usedSeconds() - before);
 const figures: Figures = { runsPerCoreSecond, aloneMs: median(await load(service, 1, 2)) };
 await service.close();
 console.log(JSON.stringify(figures));
