@@ -38,7 +38,7 @@ export interface StateMachine {
   /**
    * Answers a question without changing anything; otherwise like `apply`.
    *
-   * @param recent recently applied commands, which a replica passes
+   * @param recent passed by a replica
    */
   query(query: ByteReader, reply: ByteWriter, recent?: Recent): void;
   /**
@@ -80,7 +80,7 @@ export interface StateMachine {
   readonly migrations?: number;
 }
 
-/** Recent commands, from which a query can find out what has changed. */
+/** Tells a query how far the replica is, and lets it wait for a change. */
 export interface Recent {
   /** All commands of the slots up to this one were applied. */
   readonly slot: number;
@@ -88,12 +88,6 @@ export interface Recent {
    * Set if the query has waited. No command up to the end of this slot has written anything that the query waited for.
    */
   readonly knownThrough?: number | undefined;
-  /**
-   * Passes the commands of the slots from `from` on to `take`, in order. It stops early when there are many.
-   *
-   * @returns the slot to continue at; undefined when the replica no longer remembers all of these commands
-   */
-  visit(from: number, take: VisitCommand): number | undefined;
   /**
    * Says that the answer contains nothing new. The replica keeps it back, and runs the query again when a command
    * writes a part of the state whose name begins with `part`, or when the client repeats its request. Only for machines
@@ -112,12 +106,6 @@ export interface Recent {
   /** The time since this replica first saw a command of `due`, by its name. It differs between replicas. */
   ageMs?(name: string): number;
 }
-
-/**
- * Receives a command with its slot and its position in the slot. The command is valid only during the call, and may
- * have been refused.
- */
-export type VisitCommand = (slot: number, index: number, command: ByteReader) => void;
 
 /** Receives the name of a part of the state, or undefined for the whole state, and whether the command writes it. */
 export type Touch = (part: string | undefined, writes: boolean) => void;

@@ -82,7 +82,7 @@ export class Reads {
     if (!waiting.hasPart((part) => this.#machine.mayHaveWritten?.(part, slot) !== false)) return;
     const due = new Set<WaitingRead>();
     let hasUnnamed = false;
-    this.#recent.visitWrites(slot, value, (part) => {
+    this.#recent.visitWrites(value, (part) => {
       if (part === undefined) hasUnnamed = true;
       else waiting.find(part, due);
     });

@@ -1,39 +1,24 @@
-/** The most recently applied values, up to a limit in bytes. Queries use them to report changes. */
-import { keptBytes, type Value } from "@synod/protocol/internal";
-import { ByteReader, DecodeError, isShared, referredBytes } from "@synod/wire/internal";
+/** What a query knows about the last slot, and what it tells the replica. */
+import type { Value } from "@synod/protocol/internal";
+import { ByteReader, DecodeError } from "@synod/wire/internal";
 import { DueCommands } from "./due-commands.ts";
 import { EntryHeader, entryEnd } from "./entries.ts";
-import type { Recent, StateMachine, VisitCommand } from "./machine.ts";
+import type { Recent, StateMachine } from "./machine.ts";
 import { ReadSlice } from "./read-slice.ts";
 import { wholeName } from "./waiting-reads.ts";
 
-const recentBytes = 8 * 1024 * 1024;
-/**
- * The number of bytes that one read examines, because other work waits meanwhile. After that it examines one slot for
- * each of its queries.
- */
-const visitedBytes = 1024 * 1024;
-/** A value counts for this many bytes in addition to its own, so that the number of values is limited, too. */
-const placeBytes = 128;
 const nothing = new Uint8Array(0);
 
 /** A read examines about this many keys or changes, which takes some milliseconds. */
 const examinedAtOnce = 20_000;
 
 export class RecentValues implements Recent {
-  readonly #mostBytes: number;
   readonly #touches: StateMachine["touches"];
-  #values = new ValueQueue(1);
-  /**
-   * For each slot, the positions of commands that were not run, for example those of a request that was chosen twice.
-   */
-  readonly #notRun = new Map<number, ReadonlySet<number>>();
-  #sizeBytes = 0;
+  /** The positions of the commands in the last slot that were not run, for example those of a request that was chosen twice. */
+  #notRun: readonly number[] = [];
   #last = 0;
   knownThrough: number | undefined;
   #awaited: string[] = [];
-  /** The bytes that this read has examined. */
-  #visitedBytes = 0;
   /** How many more keys or changes this read may examine. */
   budget = 0;
   readonly #slice: ReadSlice;
@@ -41,14 +26,10 @@ export class RecentValues implements Recent {
   readonly #header = new EntryHeader();
   readonly #command = new ByteReader(nothing);
 
-  /**
-   * @param touches reports which parts a command writes; without it nothing is remembered, because no read can wait for
-   *   a write
-   */
+  /** @param touches reports which parts a command writes; without it no read can wait for a write */
   constructor(touches: StateMachine["touches"], slice = new ReadSlice()) {
     this.#slice = slice;
     this.#touches = touches;
-    this.#mostBytes = touches === undefined ? 0 : recentBytes;
   }
 
   get slot(): number {
@@ -71,7 +52,6 @@ export class RecentValues implements Recent {
   begin(knownThrough: number | undefined): void {
     this.knownThrough = knownThrough;
     this.#awaited = [];
-    this.#visitedBytes = 0;
     // A read that has waited examines little, and a repeated query would lose `knownThrough`.
     this.budget = knownThrough === undefined ? examinedAtOnce : Infinity;
   }
@@ -89,60 +69,31 @@ export class RecentValues implements Recent {
     if (this.knownThrough === undefined && this.isLate()) this.budget = 0;
   }
 
-  /** @param notRun the places of the commands in the value that were not run */
-  add(slot: number, value: Value, notRun: readonly number[]): void {
+  /** The state is now that of this slot. */
+  reach(slot: number, notRun: readonly number[] = []): void {
     this.#last = slot;
-    if (this.#mostBytes === 0) return;
-    if (notRun.length > 0) this.#notRun.set(slot, new Set(notRun));
-    this.#values.push(value);
-    this.#sizeBytes += placeBytes + value.length;
-    while (this.#sizeBytes > this.#mostBytes) {
-      const oldest = this.#values.first;
-      this.#sizeBytes -= placeBytes + this.#values.shift();
-      if (this.#notRun.size > 0) this.#notRun.delete(oldest);
-    }
-  }
-
-  /** A snapshot has replaced the state. */
-  restart(slot: number): void {
-    this.#values = new ValueQueue(slot + 1);
-    this.#notRun.clear();
-    this.#sizeBytes = 0;
-    this.#last = slot;
-  }
-
-  visit(from: number, take: VisitCommand): number | undefined {
-    let next = Math.max(from, (this.knownThrough ?? 0) + 1);
-    if (next <= this.#last && !this.#values.has(next)) return undefined;
-    for (; next <= this.#last; next++) {
-      const value = this.#values.at(next) ?? nothing;
-      const slot = next;
-      this.#visitCommands(slot, value, (index, command) => take(slot, index, command));
-      this.#visitedBytes += placeBytes + value.length;
-      if (this.#visitedBytes >= visitedBytes) return next + 1;
-    }
-    return next;
+    this.#notRun = notRun;
   }
 
   wait(part: string, isWhole = false): void {
     this.#awaited.push(isWhole ? part + wholeName : part);
   }
 
-  /** The parts of the state that the commands chosen in a slot may have written; undefined for all of it. */
-  visitWrites(slot: number, value: Value, take: (part: string | undefined, index: number) => void): void {
+  /** The parts of the state that the commands of the last slot may have written; undefined for all of it. */
+  visitWrites(value: Value, take: (part: string | undefined, index: number) => void): void {
     const touches = this.#touches;
     if (touches === undefined) return;
-    this.#visitCommands(slot, value, (index, command) => {
+    this.#visitCommands(value, (index, command) => {
       touches(command, (part, writes) => {
         if (writes) take(part, index);
       });
     });
   }
 
-  /** The commands that were run in a slot. */
-  #visitCommands(slot: number, value: Value, take: (index: number, command: ByteReader) => void): void {
+  /** The commands that were run in the last slot. */
+  #visitCommands(value: Value, take: (index: number, command: ByteReader) => void): void {
     const [entry, header, command] = [this.#entry, this.#header, this.#command];
-    const notRun = this.#notRun.get(slot);
+    const notRun = this.#notRun.length > 0 ? new Set(this.#notRun) : undefined;
     let index = 0;
     for (let at = 0; at < value.length;) {
       const end = entryEnd(entry, value, at);
@@ -171,106 +122,4 @@ function isRead(read: () => void): boolean {
     if (!(failure instanceof DecodeError)) throw failure;
     return false;
   }
-}
-
-/** Values of at least this size are referred to instead of copied. */
-const aloneBytes = 4096;
-const bufferBytes = 64 * 1024;
-
-/** A long value, or several short ones. */
-interface Run {
-  readonly bytes: Uint8Array;
-  readonly firstSlot: number;
-  /** Where each of the values ends. */
-  readonly ends: number[];
-}
-
-/**
- * The values of consecutive slots. Short values are copied into common buffers, and need no object each: tens of thousands of
- * such objects would outlive several garbage collections, and each collection would copy them.
- */
-class ValueQueue {
-  /** The slot of the oldest value, and the slot of the next one to be added. */
-  first: number;
-  next: number;
-  /** The runs from `#oldest` on contain the values. */
-  #runs: (Run | undefined)[] = [];
-  #oldest = 0;
-  /** The free part of the last buffer, which short values continue to use after a long one. */
-  #free: Uint8Array = new Uint8Array(0);
-  /** The last run, if it accepts short values. */
-  #open: Run | undefined;
-
-  constructor(first: number) {
-    this.first = first;
-    this.next = first;
-  }
-
-  push(value: Value): void {
-    const firstSlot = this.next;
-    this.next += 1;
-    // Values in memory that threads share lie one after the other, and are forgotten together.
-    const isReferred = value.length >= referredBytes && isShared(value);
-    if (isReferred || value.length >= aloneBytes) {
-      this.#close();
-      this.#runs.push({ bytes: isReferred ? value : keptBytes(value), firstSlot, ends: [value.length] });
-      return;
-    }
-    let run = this.#open;
-    let at = run?.ends.at(-1) ?? 0;
-    if (run === undefined || at + value.length > run.bytes.length) {
-      this.#close();
-      if (value.length > this.#free.length) this.#free = new Uint8Array(bufferBytes);
-      run = this.#open = { bytes: this.#free, firstSlot, ends: [] };
-      this.#runs.push(run);
-      at = 0;
-    }
-    run.bytes.set(value, at);
-    run.ends.push(at + value.length);
-  }
-
-  /** Removes the oldest value, and returns its size. */
-  shift(): number {
-    const run = this.#runs[this.#oldest];
-    if (run === undefined) throw new RangeError("the queue has no values");
-    const index = this.first - run.firstSlot;
-    this.first += 1;
-    if (index === run.ends.length - 1) this.#dropOldest();
-    return (run.ends[index] ?? 0) - startOf(run, index);
-  }
-
-  has(slot: number): boolean {
-    return slot >= this.first && slot < this.next;
-  }
-
-  /** The value of a slot; undefined if it was removed or not added yet. */
-  at(slot: number): Value | undefined {
-    if (!this.has(slot)) return undefined;
-    let [low, high] = [this.#oldest, this.#runs.length - 1];
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if ((this.#runs[middle]?.firstSlot ?? 0) <= slot) low = middle;
-      else high = middle - 1;
-    }
-    const run = this.#runs[low];
-    return run?.bytes.subarray(startOf(run, slot - run.firstSlot), run.ends[slot - run.firstSlot]);
-  }
-
-  #close(): void {
-    if (this.#open !== undefined) this.#free = this.#open.bytes.subarray(this.#open.ends.at(-1));
-    this.#open = undefined;
-  }
-
-  #dropOldest(): void {
-    if (this.#runs[this.#oldest] === this.#open) this.#close();
-    this.#runs[this.#oldest] = undefined;
-    this.#oldest += 1;
-    if (2 * this.#oldest < this.#runs.length) return;
-    this.#runs = this.#runs.slice(this.#oldest);
-    this.#oldest = 0;
-  }
-}
-
-function startOf({ ends }: Run, index: number): number {
-  return index === 0 ? 0 : (ends[index - 1] ?? 0);
 }

@@ -126,7 +126,7 @@ export class Replica {
       }
       at = end;
     }
-    this.#recent.add(slot, value, this.#notRun);
+    this.#recent.reach(slot, this.#notRun);
     // A halted replica does not know the changes of commands that it has not run. Clients that repeat a read learn that
     // it has halted.
     if (this.#reads.waiting.size > 0 && this.#halted === undefined)
@@ -226,7 +226,7 @@ export class Replica {
     this.#appliedSlot = slot;
     this.commandSlot = slot;
     this.#halted = undefined;
-    this.#recent.restart(slot);
+    this.#recent.reach(slot);
     this.#reads.restart();
   }
 

@@ -16,7 +16,7 @@ import type { Store } from "./store.ts";
 import { touches } from "./watches/touches.ts";
 
 /** Used by a machine without a replica, which remembers no recent commands. */
-const nothingRecent: Recent = { slot: 0, visit: () => undefined, wait: () => undefined };
+const nothingRecent: Recent = { slot: 0, wait: () => undefined };
 
 export const storeMachine = "kv/1";
 

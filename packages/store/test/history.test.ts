@@ -26,7 +26,7 @@ class Store {
   query(write: Write, knownThrough?: number): ByteReader {
     this.waits = false;
     const wait = (): void => void (this.waits = true);
-    const recent: Recent = { slot: this.slot, knownThrough, visit: () => undefined, wait };
+    const recent: Recent = { slot: this.slot, knownThrough, wait };
     const reply = new ByteWriter();
     this.machine.query(this.#encoded(write), reply, recent);
     return new ByteReader(reply.view());
