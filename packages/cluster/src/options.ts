@@ -73,8 +73,8 @@ export interface ClusterOptions {
   /** The module with a state machine of your own, in place of the key-value store. */
   readonly machine?: MachineSource | undefined;
   /**
-   * A learner takes a snapshot after it has applied values with this many bytes; 4 MiB by default. A restart applies
-   * the later values again.
+   * A learner takes a snapshot after it has applied values with this many bytes; 4 MiB by default. Slow commands
+   * bring it forward, because a restart applies the later values again.
    */
   readonly snapshotBytes?: number | undefined;
   /** The size of a log file in bytes; 8 MiB by default. */

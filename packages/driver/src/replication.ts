@@ -146,18 +146,20 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
   deliver(delivery: ReplicaDelivery): void {
     switch (delivery.kind) {
       case "chosen": {
-        const { replica, applied } = this.#options;
+        const { replica, applied, nowMs } = this.#options;
         const { slot, value, memberships } = delivery;
         // When a snapshot arrives, the learner may already have delivered slots in the same turn that the snapshot
         // contains. After an older snapshot, it delivers the later slots again.
         const ahead = slot - replica.appliedSlot;
         if (ahead <= 0 || (ahead > 1 && this.#comparisons !== undefined)) return;
         if (memberships !== undefined) this.#governedBy(memberships);
+        const startMs = nowMs?.() ?? 0;
         replica.apply(slot, memberships === undefined ? value : noOp, this.#respond, this.#postpone);
+        const workMs = (nowMs?.() ?? 0) - startMs;
         if (replica.halted?.method === "import") return this.#writing.machineFailed(replica.halted);
         applied?.(slot, value);
         if (replica.halted !== undefined) this.#writing.machineFailed(replica.halted);
-        this.#writing.applied(value.length, delivery.settled !== false);
+        this.#writing.applied(value.length, workMs, delivery.settled !== false);
         // The learner has caught up with the help of a log before the snapshot was complete.
         const incoming = this.#incoming?.slot;
         if (incoming !== undefined && incoming <= slot && !this.#comparisons?.needs(incoming))

@@ -4,10 +4,16 @@
 const largeBytes = 1024 * 1024;
 /** Twice the store's default history, which each snapshot contains, and half of `limits.logBytes`. */
 const shortLogBytes = 64 * 1024 * 1024;
+const minValues = 64 * 1024;
 /** Some protocols have each value in a `Map`, which can hold 2^24. */
 const maxValues = 4 * 1024 * 1024;
 /** An acceptor needs up to about this much memory for a slot with a short value. */
 const slotBytes = 256;
+export const minWorkMs = 500;
+/** Applying may take this many times as long as writing a snapshot, so that snapshots stay cheap for a large state or a busy machine. */
+const workFactor = 10;
+/** An idle machine writes a snapshot about this fast. */
+const writtenBytesPerMs = 200_000;
 /**
  * Other nodes ask for a snapshot several times a second. After a snapshot could not be written, at most this many
  * requests are declined, because each attempt encodes the whole state.
@@ -23,8 +29,17 @@ export function snapshotIntervalBytes(sizeBytes: number): number {
 }
 
 /** An interval also ends after this many values, because short ones take far more memory than their bytes. */
-export function snapshotIntervalValues(intervalBytes: number): number {
-  return Math.min(Math.max(intervalBytes, shortLogBytes) / slotBytes, maxValues);
+export function snapshotIntervalValues(sizeBytes: number): number {
+  return Math.min(Math.max(sizeBytes / slotBytes, minValues), maxValues);
+}
+
+/**
+ * It also ends when applying its values has taken this long, because a restart applies them again.
+ *
+ * @param writeMs how long writing the last snapshot took; 0 after a start
+ */
+export function snapshotIntervalMs(sizeBytes: number, writeMs: number): number {
+  return Math.max(minWorkMs, workFactor * Math.max(writeMs, sizeBytes / writtenBytesPerMs));
 }
 
 /** The next snapshot is due this much later if another node fetches the last one. A small one is fetched at once. */

@@ -7,9 +7,11 @@ import { withMemberships } from "./membership-snapshot.ts";
 import type { OwnSnapshots } from "./own-snapshots.ts";
 import {
   catchUpBytes,
+  minWorkMs,
   mostDeclined,
   neededLogBytes,
   snapshotIntervalBytes,
+  snapshotIntervalMs,
   snapshotIntervalSlots,
   snapshotIntervalValues,
 } from "./snapshot-interval.ts";
@@ -65,16 +67,20 @@ interface Outgoing {
   sizeBytes: number;
   /** The bytes of the values that were applied meanwhile. */
   appliedBytes: number;
+  /** The time of its turns so far. */
+  writeMs: number;
 }
 
 export class SnapshotWriting<Message, Entry> {
   readonly #options: WritingOptions<Message, Entry>;
   readonly #snapshots: OwnSnapshots;
   readonly #state: ReplicaState;
-  /** No snapshot is due before values with this many bytes were applied. */
+  /** No snapshot is due before values with this many bytes were applied, unless they were slow. */
   readonly #leastBytes: number;
   #bytesSince = 0;
   #valuesSince = 0;
+  #workMsSince = 0;
+  #lastWriteMs = 0;
   /** The next snapshot is due this much later: see `fetched`. */
   #extraBytes = 0;
   /** The number of applied values, and the number at which the next test of `snapshot` is due. */
@@ -103,12 +109,13 @@ export class SnapshotWriting<Message, Entry> {
     this.#leastBytes = options.snapshotSlots === undefined ? options.snapshotBytes : 0;
   }
 
-  /** The replica has applied a value. */
-  applied(sizeBytes: number, isSettled: boolean): void {
+  /** The replica has applied a value, which took `workMs`. */
+  applied(sizeBytes: number, workMs: number, isSettled: boolean): void {
     this.#applied += 1;
     if (this.#applied >= this.#nextTrial && this.#options.replica.halted === undefined) this.#trySnapshot();
     this.#bytesSince += sizeBytes;
     this.#valuesSince += 1;
+    this.#workMsSince += workMs;
     this.#settled = isSettled;
     if (this.#writing !== undefined) this.#writing.appliedBytes += sizeBytes;
   }
@@ -167,7 +174,7 @@ export class SnapshotWriting<Message, Entry> {
   }
 
   whenDue(): void {
-    if (this.#bytesSince < this.#leastBytes || !this.#settled) return;
+    if ((this.#bytesSince < this.#leastBytes && this.#workMsSince < minWorkMs) || !this.#settled) return;
     this.guard(() => {
       if (this.#bytesSince === Infinity || this.#isIntervalOver) this.#beginUnlessTaken();
     }, this.#unwritten);
@@ -179,7 +186,11 @@ export class SnapshotWriting<Message, Entry> {
     if (snapshotSlots !== undefined)
       return replica.appliedSlot % snapshotIntervalSlots(snapshotSlots, sizeBytes / snapshotPartBytes) === 0;
     const intervalBytes = intervalFactor * snapshotIntervalBytes(sizeBytes) + this.#extraBytes;
-    return this.#bytesSince >= intervalBytes || this.#valuesSince >= snapshotIntervalValues(intervalBytes);
+    return (
+      this.#bytesSince >= Math.max(intervalBytes, this.#leastBytes) ||
+      this.#valuesSince >= intervalFactor * snapshotIntervalValues(sizeBytes + this.#extraBytes) ||
+      this.#workMsSince >= intervalFactor * snapshotIntervalMs(sizeBytes + this.#extraBytes, this.#lastWriteMs)
+    );
   }
 
   /** Begins a snapshot of the current state, unless this state already has one or a snapshot is being written. */
@@ -190,12 +201,13 @@ export class SnapshotWriting<Message, Entry> {
     if (this.#writing !== undefined || slot === (this.#snapshots.latest()?.slot ?? 0)) return;
     this.#bytesSince = 0;
     this.#valuesSince = 0;
+    this.#workMsSince = 0;
     this.#extraBytes = 0;
     const memberships = this.#state.memberships()?.bytes ?? unchanged;
     const writer = this.#snapshots.begin(slot);
     const own = this.#ownParts(writer);
     const parts = this.#state.memberships() === undefined ? own : withMemberships(memberships, own);
-    const writing = { slot, parts, memberships, writer, sizeBytes: 0, appliedBytes: 0 };
+    const writing = { slot, parts, memberships, writer, sizeBytes: 0, appliedBytes: 0, writeMs: 0 };
     this.#writing = writing;
     this.#writeNext(writing);
   }
@@ -219,13 +231,14 @@ export class SnapshotWriting<Message, Entry> {
     this.guard(() => {
       const { writer } = writing;
       const { nowMs } = this.#options;
-      const untilMs = (nowMs?.() ?? 0) + maxTurnMs;
+      const startMs = nowMs?.() ?? 0;
       do {
         const part = writing.parts.next();
         if (part.done === true) return writer.commit((failure) => this.#written(writing, failure));
         writer.append(part.value);
         writing.sizeBytes += part.value.length;
-      } while (writing.sizeBytes < 2 * writing.appliedBytes && nowMs !== undefined && nowMs() < untilMs);
+      } while (writing.sizeBytes < 2 * writing.appliedBytes && nowMs !== undefined && nowMs() < startMs + maxTurnMs);
+      writing.writeMs += (nowMs?.() ?? 0) - startMs;
       const next = (): void => this.#options.later(() => this.#writeNext(writing));
       if (writer.whenReady === undefined) next();
       else writer.whenReady(next);
@@ -241,6 +254,7 @@ export class SnapshotWriting<Message, Entry> {
     this.#snapshots.written();
     this.#declined = 0;
     this.#nextDeclined = 1;
+    this.#lastWriteMs = writing.writeMs;
     this.taken += 1;
     this.lacksRoom = false;
     this.#nextTrial = Infinity;
@@ -272,6 +286,8 @@ export class SnapshotWriting<Message, Entry> {
 
   #goOnWithout(): void {
     this.#bytesSince = 0;
+    this.#valuesSince = 0;
+    this.#workMsSince = 0;
     this.#declined = this.#nextDeclined;
     this.#nextDeclined = Math.min(this.#nextDeclined * 2, mostDeclined);
     this.giveUp();

@@ -1,25 +1,46 @@
+import { newKeyValueMachine } from "@synod/machines";
 import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage";
-import { expect, test } from "vitest";
-import { snapshotIntervalValues } from "../src/snapshot-interval.ts";
+import { expect, test, vi } from "vitest";
+import { snapshotIntervalMs, snapshotIntervalValues } from "../src/snapshot-interval.ts";
 import { LearnerStage } from "./learner-stage.ts";
 
 const mebibyte = 1024 * 1024;
 
-test("a snapshot is due after 2^18 slots, even if they have few bytes", () => {
+test("a snapshot is due after 2^16 slots, even if they have few bytes", () => {
   const stage = new LearnerStage({ snapshots: new MemorySnapshots(newMemorySnapshotArea(32 * mebibyte)) });
   stage.fill(3, 450_000);
   stage.work();
   const first = stage.replica.appliedSlot;
   stage.fill(3, 450_000);
   const empty = Array.from({ length: 1024 }, () => new Uint8Array(0));
-  for (let page = 0; page < 256; page++) stage.choose(...empty);
+  for (let page = 0; page < 64; page++) stage.choose(...empty);
   stage.work();
-  expect(stage.replication.status()).toMatchObject({ snapshotsTaken: 2, snapshotSlot: first + 2 ** 18 });
+  expect(stage.replication.status()).toMatchObject({ snapshotsTaken: 2, snapshotSlot: first + 2 ** 16 });
 });
 
 test("a large state is written after more slots, but before they fill a Map", () => {
   expect(snapshotIntervalValues(512 * mebibyte)).toBe(2 ** 21);
   expect(snapshotIntervalValues(64_000 * mebibyte)).toBe(2 ** 22);
+});
+
+test("a snapshot is due after half a second of work, however short its commands are", () => {
+  let ms = 0;
+  const machine = newKeyValueMachine();
+  const apply = machine.apply.bind(machine);
+  vi.spyOn(machine, "apply").mockImplementation((...given) => ((ms += 100), apply(...given)));
+  const stage = new LearnerStage({ machine, nowMs: () => ms });
+  const takenAfter = (commands: number): unknown => {
+    stage.fill(commands, 1);
+    stage.work();
+    return stage.replication.status()["snapshotsTaken"];
+  };
+  expect(takenAfter(4)).toBe(0);
+  ms += 60_000;
+  expect([takenAfter(1), takenAfter(4), takenAfter(1)]).toEqual([1, 1, 2]);
+});
+
+test("a snapshot that takes long to write waits for more work", () => {
+  expect([snapshotIntervalMs(1000e6, 0), snapshotIntervalMs(1e6, 300)]).toEqual([50_000, 3000]);
 });
 
 /** The number of turns in which a snapshot of 20 large values is written, if further ones are applied after it has begun. */
