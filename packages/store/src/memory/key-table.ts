@@ -96,7 +96,7 @@ export class KeyTable {
   add(hash: number, number: number): void {
     this.#size += 1;
     // At most three quarters of the slots are used.
-    if (4 * this.#size > 3 * (this.#mask + 1)) this.#grow();
+    if (4 * this.#size > 3 * (this.#mask + 1)) this.#resize(2 * (this.#mask + 1));
     this.#put(hash, number + 1);
   }
 
@@ -115,12 +115,13 @@ export class KeyTable {
     }
     slots[2 * free + 1] = 0;
     this.#size -= 1;
+    if (16 * this.#size < this.#mask && this.#mask >= 4 * leastSlots) this.#resize((this.#mask + 1) / 4);
   }
 
-  #grow(): void {
+  #resize(count: number): void {
     const slots = this.#slots;
-    this.#slots = new Int32Array(2 * slots.length);
-    this.#mask = slots.length - 1;
+    this.#slots = new Int32Array(2 * count);
+    this.#mask = count - 1;
     for (let at = 0; at < slots.length; at += 2) {
       const held = slots[at + 1] ?? 0;
       if (held !== 0) this.#put(slots[at] ?? 0, held);
