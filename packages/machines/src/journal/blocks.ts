@@ -2,11 +2,18 @@
 import { partBytes } from "@synod/replica/internal";
 
 const minBlockBytes = 256;
+/**
+ * Beyond `largeBytes`, blocks are cut from slabs, because glibc returns only buffers of that size to the system when they are freed.
+ * Untouched pages take no memory.
+ */
+const [largeBytes, slabBytes] = [4 * 1024 * 1024, 32 * 1024 * 1024];
 
 export class Blocks {
   readonly #full: Uint8Array[] = [];
   #last = new Uint8Array(0);
   #usedBytes = 0;
+  /** The memory for the next blocks. */
+  #free = new Uint8Array(0);
   sizeBytes = 0;
 
   /** The present bytes, in parts of at most `partBytes`. */
@@ -29,7 +36,9 @@ export class Blocks {
   /** A snapshot records where its parts end. So that equal journals give equal snapshots, this depends only on the size. */
   #addBlock(): void {
     if (this.#usedBytes > 0) this.#full.push(this.#last);
-    this.#last = new Uint8Array(Math.min(partBytes, Math.max(minBlockBytes, this.sizeBytes)));
+    const blockBytes = Math.min(partBytes, Math.max(minBlockBytes, this.sizeBytes));
+    if (this.#free.length === 0) this.#free = new Uint8Array(this.sizeBytes < largeBytes ? blockBytes : slabBytes);
+    [this.#last, this.#free] = [this.#free.subarray(0, blockBytes), this.#free.subarray(blockBytes)];
     this.#usedBytes = 0;
   }
 }
