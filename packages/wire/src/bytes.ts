@@ -213,7 +213,7 @@ export class ByteWriter {
 
   protected use(memory: Uint8Array<ArrayBuffer>): void {
     this.memory = memory;
-    this.numbers = new DataView(memory.buffer, memory.byteOffset);
+    this.numbers = new DataView(memory.buffer, memory.byteOffset, memory.length);
   }
 }
 

@@ -55,9 +55,9 @@ export class SharedSlab {
   }
 
   #take(sizeBytes: number): Uint8Array {
-    if (sizeBytes > aloneBytes) return new Uint8Array(newBuffer(sizeBytes));
+    if (sizeBytes > aloneBytes) return newBytes(sizeBytes);
     if (sizeBytes > this.#bytes.length - this.#used) {
-      this.#bytes = new Uint8Array(newBuffer(bufferBytes));
+      this.#bytes = newBytes(bufferBytes);
       this.#used = 0;
     }
     const at = this.#used;
@@ -66,11 +66,13 @@ export class SharedSlab {
   }
 }
 
-function newBuffer(sizeBytes: number): ArrayBufferLike {
-  if (!isThere) return new ArrayBuffer(sizeBytes);
-  const buffer = new SharedArrayBuffer(sizeBytes);
+function newBytes(sizeBytes: number): Uint8Array {
+  if (!isThere) return new Uint8Array(sizeBytes);
+  // A growable buffer returns its pages to the system when it is freed. Otherwise glibc would keep them.
+  const buffer = new SharedArrayBuffer(sizeBytes, { maxByteLength: sizeBytes });
   countShared(buffer);
-  return buffer;
+  // Without a length, the view would follow the buffer's size, and be slower.
+  return new Uint8Array(buffer, 0, sizeBytes);
 }
 
 /** A buffer for short pieces. */
@@ -90,6 +92,6 @@ export class PieceWriter extends ByteWriter {
     if (sizeBytes < referredBytes) return new Uint8Array(shortBufferBytes);
     this.#sharedBytes = Math.max(sizeBytes, Math.min(2 * this.#sharedBytes, mostBufferBytes));
     // Nothing that a writer does to its memory depends on who else sees it.
-    return new Uint8Array(newBuffer(this.#sharedBytes) as ArrayBuffer);
+    return newBytes(this.#sharedBytes) as Uint8Array<ArrayBuffer>;
   }
 }
