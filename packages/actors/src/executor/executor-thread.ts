@@ -4,6 +4,7 @@ import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers";
 import { workerData } from "node:worker_threads";
 import { importDefinitions } from "../definitions.ts";
+import { shrinkAfterDeletes, shrinkHeap } from "../garbage.ts";
 import { betweenTurns, progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
 
 /** The objects of machines may take this share of the heap. The rest is for the drafts of a large command, a new base, and a migration. */
@@ -68,6 +69,8 @@ function tellFigures(): void {
   setTimeout(endPause, Math.max(figuresMs, figuresFactor * (nowMs() - startMs)));
 }
 
+const noteSize = shrinkAfterDeletes();
+
 process.on("uncaughtException", reportStray).on("unhandledRejection", reportStray);
 port.on("message", (turn: Turn) => {
   try {
@@ -76,9 +79,12 @@ port.on("message", (turn: Turn) => {
     progress[progressField.step] = stepKind.none;
     port.postMessage({ result } satisfies ExecutorMessage, [result.batch.buffer as ArrayBuffer]);
     if (turn.epoch > 0) tellFigures();
+    if (turn.isFed) noteSize(executor.sizeBytes);
     runs(betweenTurns);
   } catch (failure) {
     tell({ failure });
   }
 });
+// The imports have left as much garbage as objects, and a follower's executor allocates too little to collect it.
+shrinkHeap();
 tell({ code: executor.code });

@@ -58,6 +58,11 @@ export class Executor {
     return this.#machines.code;
   }
 
+  /** An estimate of the memory of all machines. */
+  get sizeBytes(): number {
+    return this.#machines.sizeBytes;
+  }
+
   get failedBegins(): readonly FailedBegin[] {
     return this.#machines.failedBegins;
   }

@@ -1,0 +1,31 @@
+import { getHeapStatistics } from "node:v8";
+import { expect, test, vi } from "vitest";
+import { beginCollection, shrinkAfterDeletes, shrinkHeap } from "../src/garbage.ts";
+
+const mebibyte = 2 ** 20;
+
+test("a thread that allocates nothing collects its garbage", async () => {
+  const collected = Promise.withResolvers<string>();
+  const registry = new FinalizationRegistry(collected.resolve);
+  registry.register({}, "garbage");
+  beginCollection();
+  expect(await collected.promise).toBe("garbage");
+  // This also keeps the registry alive.
+  expect(registry.unregister(collected)).toBe(false);
+});
+
+test("the heap returns the pages of dropped objects", async () => {
+  const objects = Array.from({ length: 1_000_000 }, (_, number) => ({ number }));
+  const heapBytes = (): number => getHeapStatistics().total_physical_size;
+  const fullBytes = heapBytes();
+  objects.length = 0;
+  shrinkHeap();
+  await vi.waitUntil(() => heapBytes() < fullBytes - 24 * mebibyte, 20_000);
+});
+
+test("the heap is shrunk once when a large state has become small, and never while that would take long", () => {
+  const shrink = vi.fn<() => void>();
+  const noteSize = shrinkAfterDeletes(shrink);
+  const shrinks = [1, 20, 0, 900, 100, 10, 0].map((size) => (noteSize(size * mebibyte), shrink.mock.calls.length));
+  expect(shrinks).toEqual([0, 0, 0, 0, 0, 1, 1]);
+});
