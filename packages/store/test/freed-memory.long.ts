@@ -61,8 +61,8 @@ test("the memory of deleted keys is freed with their history", () => {
   store.remove(10, 800);
   store.compact();
   store.passTime();
-  // One slab is spare.
-  expect(store.keptSlabs()).toBe(2);
+  // The spare slab is a new one, which takes no memory.
+  expect(store.keptSlabs()).toBe(1);
   expectValues(store.machine, range(10));
 });
 
@@ -110,7 +110,7 @@ test("a restore frees the replaced state, but only after the snapshots that stil
   abandoned.return?.();
   expect(store.freedSlabs()).toBe(0);
   const parts = [...running];
-  expect(store.keptSlabs()).toBe(1);
+  expect(store.keptSlabs()).toBe(0);
   store.machine.restore(parts);
   expectValues(store.machine, range(400));
 });
@@ -127,7 +127,7 @@ test("a restore that fails frees what it has read", () => {
   for (const number of range(400)) store.put(number);
   const before = store.keptSlabs();
   expect(() => store.machine.restore([...store.machine.snapshot(), Uint8Array.of(1)])).toThrow("key-value snapshot");
-  expect(store.keptSlabs()).toBe(before + 1);
+  expect(store.keptSlabs()).toBe(before);
   expectValues(store.machine, range(400));
 });
 

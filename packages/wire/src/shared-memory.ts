@@ -55,9 +55,9 @@ export class SharedSlab {
   }
 
   #take(sizeBytes: number): Uint8Array {
-    if (sizeBytes > aloneBytes) return newBytes(sizeBytes);
+    if (sizeBytes > aloneBytes) return newSharedBytes(sizeBytes);
     if (sizeBytes > this.#bytes.length - this.#used) {
-      this.#bytes = newBytes(bufferBytes);
+      this.#bytes = newSharedBytes(bufferBytes);
       this.#used = 0;
     }
     const at = this.#used;
@@ -66,7 +66,8 @@ export class SharedSlab {
   }
 }
 
-function newBytes(sizeBytes: number): Uint8Array {
+/** Ordinary bytes where the host has no shared memory. */
+export function newSharedBytes(sizeBytes: number): Uint8Array {
   if (!isThere) return new Uint8Array(sizeBytes);
   // A growable buffer returns its pages to the system when it is freed. Otherwise glibc would keep them.
   const buffer = new SharedArrayBuffer(sizeBytes, { maxByteLength: sizeBytes });
@@ -92,6 +93,6 @@ export class PieceWriter extends ByteWriter {
     if (sizeBytes < referredBytes) return new Uint8Array(shortBufferBytes);
     this.#sharedBytes = Math.max(sizeBytes, Math.min(2 * this.#sharedBytes, mostBufferBytes));
     // Nothing that a writer does to its memory depends on who else sees it.
-    return newBytes(this.#sharedBytes) as Uint8Array<ArrayBuffer>;
+    return newSharedBytes(this.#sharedBytes) as Uint8Array<ArrayBuffer>;
   }
 }

@@ -121,8 +121,9 @@ export class ChunkPool {
   #releaseFull(chunk: Chunk, slab: Slab): void {
     if (slab.free.push(chunk) < slabChunks) return;
     this.#slabs.splice(this.#slabs.indexOf(slab), 1);
-    // A transfer to the length 0 frees the memory.
-    this.#spare?.buffer.transfer(0);
-    this.#spare = slab;
+    if (this.#spare === undefined) return void (this.#spare = slab);
+    // The state shrinks, so an untouched slab replaces both. A transfer to the length 0 frees the memory.
+    for (const { buffer } of [this.#spare, slab]) buffer.transfer(0);
+    this.#spare = new Slab();
   }
 }

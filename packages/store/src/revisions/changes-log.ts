@@ -9,6 +9,7 @@
  *
  * A compaction forgets changes on all replicas alike. Each replica frees their memory later, when its readers are done.
  */
+import { newSharedBytes } from "@synod/wire/internal";
 import type { Chunks } from "../memory/arena.ts";
 import type { StoredEntries } from "../memory/stored-entries.ts";
 import { isVersionAt, markAt, type VersionElsewhere } from "../memory/versions.ts";
@@ -39,13 +40,15 @@ export interface WrittenElsewhere {
 }
 
 class Block {
-  readonly revisions = new Float64Array(blockChanges);
+  /** The system gets such memory back after a compaction. */
+  readonly #memory = newSharedBytes(24 * blockChanges).buffer;
+  readonly revisions = new Float64Array(this.#memory, 0, blockChanges);
   /** The place of the previous version. The version has the mark of the change. */
-  readonly places = new Uint32Array(blockChanges);
+  readonly places = new Uint32Array(this.#memory, 8 * blockChanges, blockChanges);
   /** The size of all earlier changes of the log, including the freed ones. */
-  readonly offsets = new Float64Array(blockChanges);
+  readonly offsets = new Float64Array(this.#memory, 12 * blockChanges, blockChanges);
   /** The distance to the next change of the same key; 0 if there is none, or it has not been determined. */
-  readonly steps = new Uint32Array(blockChanges);
+  readonly steps = new Uint32Array(this.#memory, 20 * blockChanges, blockChanges);
 }
 
 export class ChangesLog {
