@@ -8,10 +8,12 @@ import { expect, onTestFinished, test } from "vitest";
 import { newFolder } from "./folders.ts";
 
 const script = join(import.meta.dirname, "troubled-service.ts");
+/** Its threads start from the bundles, as those of a test do. */
+const flags = ["--conditions=@synod/source", `--import=${import.meta.resolve("../../../tools/before-each-file.ts")}`];
 
 async function run(trouble: string, cwd = newFolder()): Promise<string> {
   const [port] = await freePorts(2);
-  const words = [process.execPath, "--conditions=@synod/source", script, trouble, `127.0.0.1:${port}`];
+  const words = [process.execPath, ...flags, script, trouble, `127.0.0.1:${port}`];
   const child = spawn("sh", ["-c", 'ulimit -n 400 && exec "$@"', "sh", ...words], { cwd });
   onTestFinished(() => void child.kill("SIGKILL"));
   let said = "";
