@@ -2,8 +2,14 @@
 import { setImmediate, setTimeout } from "node:timers";
 import { getHeapStatistics } from "node:v8";
 
-/** The time between two collections, which is longer for a large heap. */
-const [minIntervalMs, heapBytesPerMs] = [10_000, 4000];
+/** The length of a period, which is longer for a large heap. */
+const [minPeriodMs, heapBytesPerMs] = [10_000, 4000];
+/** A thread is quiet below a quarter of its peak load, if that was at least this share of a core. */
+const minPeakLoad = 0.05;
+/** The store frees compacted changes up to 20 seconds later, so several quiet periods end with a collection. */
+const quietPeriods = 3;
+/** A short command can drop a large machine, so there is also a collection after this many periods. */
+const maxPeriods = 30;
 /** V8 begins a collection when the buffers of a thread have grown by half of this. */
 const pressureBytes = 128 * 1024 * 1024;
 /** A pause for this many bytes of live objects is short. */
@@ -15,9 +21,25 @@ export function beginCollection(): void {
   new ArrayBuffer(pressureBytes, { maxByteLength: pressureBytes }).transfer(0);
 }
 
-export function collectRegularly(): void {
-  const intervalMs = Math.max(minIntervalMs, getHeapStatistics().used_heap_size / heapBytesPerMs);
-  setTimeout(() => (beginCollection(), collectRegularly()), intervalMs).unref();
+/** Returns a function that takes the load of each period, and says whether a collection is due. Under a steady load, V8 needs no help. */
+export function collectionSchedule(): (load: number) => boolean {
+  let [peakLoad, quiet, periods] = [0, 0, 0];
+  return (load) => {
+    periods += 1;
+    quiet = peakLoad >= minPeakLoad && load < peakLoad / 4 ? quiet + 1 : 0;
+    peakLoad = quiet === quietPeriods ? 0 : Math.max(peakLoad, load);
+    return quiet > 0 || periods % maxPeriods === 0;
+  };
+}
+
+export function collectWhenQuiet(isDue = collectionSchedule()): void {
+  const periodMs = Math.max(minPeriodMs, getHeapStatistics().used_heap_size / heapBytesPerMs);
+  const before = process.threadCpuUsage();
+  setTimeout(() => {
+    const { user, system } = process.threadCpuUsage(before);
+    if (isDue((user + system) / 1000 / periodMs)) beginCollection();
+    collectWhenQuiet(isDue);
+  }, periodMs).unref();
 }
 
 /** Collects, and returns the free pages of the heap to the system. It stops the thread for some milliseconds per megabyte of live objects. */

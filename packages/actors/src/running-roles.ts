@@ -9,7 +9,7 @@ import { resourceLimits, threadId } from "node:worker_threads";
 import type { Actor } from "./actor.ts";
 import type { RoleRecovery, ThreadReport, WorkerMessage, WorkerSettings } from "./control.ts";
 import { freshSnapshot } from "./fresh-snapshot.ts";
-import { collectRegularly } from "./garbage.ts";
+import { collectWhenQuiet } from "./garbage.ts";
 import { NodeActors, type ThreadParts } from "./node-actors.ts";
 import { Pulse, type Waiting } from "./pulse.ts";
 
@@ -46,7 +46,7 @@ export class RunningRoles {
     this.pulse = pulse;
     this.#parts = { ...parts, host, pulse, codec };
     this.#notify = notify;
-    collectRegularly();
+    collectWhenQuiet();
   }
 
   get protocol(): ThreadParts["protocol"] {

@@ -1,6 +1,6 @@
 import { getHeapStatistics } from "node:v8";
 import { expect, test, vi } from "vitest";
-import { beginCollection, shrinkAfterDeletes, shrinkHeap } from "../src/garbage.ts";
+import { beginCollection, collectionSchedule, shrinkAfterDeletes, shrinkHeap } from "../src/garbage.ts";
 
 const mebibyte = 2 ** 20;
 
@@ -12,6 +12,15 @@ test("a thread that allocates nothing collects its garbage", async () => {
   expect(await collected.promise).toBe("garbage");
   // This also keeps the registry alive.
   expect(registry.unregister(collected)).toBe(false);
+});
+
+test("a collection follows a peak of work, and is rare under a steady load", () => {
+  const duePeriods = (loads: readonly number[]): number[] => {
+    const isDue = collectionSchedule();
+    return loads.flatMap((load, period) => (isDue(load) ? [period] : []));
+  };
+  expect(duePeriods([0.01, 0.9, 0.5, 0.01, 0.01, 0.01, 0.02, 0.001, 0.001])).toEqual([3, 4, 5]);
+  for (const load of [0, 0.1, 1]) expect(duePeriods(Array.from({ length: 60 }, () => load))).toEqual([29, 59]);
 });
 
 test("the heap returns the pages of dropped objects", async () => {
