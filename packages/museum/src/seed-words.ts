@@ -31,6 +31,7 @@ const rules: Readonly<Partial<Record<string, string>>> = {
   durability: "what a role has told must be on its disk",
   ranges: "all pages of a range must show the same revision",
   reads: "a read must be sure to see all that was chosen before it",
+  recovery: "after a restart, an acceptor must know what its log says",
   removals: "a member that is listed must not be removed",
   replicas: "replicas that have applied the same slots must be equal",
   reports: "an acceptor must report exactly what it has accepted",

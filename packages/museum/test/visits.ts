@@ -11,7 +11,8 @@ import { expectTrue, RunFacts } from "./run-facts.ts";
 /** For each exhibit the checkers of the rules that its bug breaks. One of them must find it. */
 export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^(promise-not-persisted|vote-not-persisted|reply-before-sync|vote-in-memory)$/, "durability"],
-  [/^(promise-broken|promise-not-read-back|vote-is-no-promise)$/, "promises"],
+  [/^(promise-broken|vote-is-no-promise)$/, "promises"],
+  [/^(promise-not-read-back|first-vote-read-back)$/, "recovery"],
   [/^(lowest-value|value-of-another-slot|gap-filled-blindly)$/, "p2c"],
   // A leader that overlooks chosen values may answer a read before it proposes anything.
   [/^(own-log-trusted|reports-forgotten)$/, "p2c", "reads"],

@@ -75,7 +75,28 @@ const promiseNotReadBack: Exhibit = {
     "the acceptor's behaviour shows the bug.",
   source: "RedisLabs/raft pull request 118: the order of restoring",
   simulation: multiWithAcceptor(() => ({ restores: (entry) => entry.kind !== "Prepare" })),
-  options: { nodes: 3, faults: ["several-crash"] },
+};
+
+const firstVoteReadBack: Exhibit = {
+  name: "first-vote-read-back",
+  title: "An acceptor that has voted twice in a slot restores the first vote after a restart",
+  story:
+    "A log only grows, so a second vote in a slot does not replace the first on the disk. This acceptor takes it for " +
+    "a duplicate when it reads the log. The next leader then hears of the older ballot, and may prefer another " +
+    "acceptor's value to the one that was chosen. That takes three leaders and a restart in one slot, so the " +
+    "simulator does not wait for it: after each restart, it compares the acceptor's votes with its log.",
+  source: "Paxos Made Simple §2.2 and §2.5: an acceptor remembers the highest-numbered proposal that it has accepted",
+  simulation: multiWithAcceptor(() => {
+    const restored = new Set<number>();
+    return {
+      restores(entry) {
+        if (entry.kind !== "Accept") return true;
+        const isFirst = !restored.has(entry.slot);
+        restored.add(entry.slot);
+        return isFirst;
+      },
+    };
+  }),
 };
 
 export const durabilityExhibits: readonly Exhibit[] = [
@@ -84,4 +105,5 @@ export const durabilityExhibits: readonly Exhibit[] = [
   replyBeforeSync,
   voteInMemory,
   promiseNotReadBack,
+  firstVoteReadBack,
 ];

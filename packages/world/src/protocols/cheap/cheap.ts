@@ -21,7 +21,7 @@ import { CheapWatcher } from "./watcher.ts";
 import { MultiCheckers } from "../multi/checkers.ts";
 import { faultPointsOf, situations } from "../multi/situations.ts";
 import { withTimeout } from "../multi/timeouts.ts";
-import { audited } from "../multi/audited-acceptor.ts";
+import { comparedAcceptor } from "../multi/compared-acceptor.ts";
 import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
 import { accessOf, type MultiRole } from "../multi/multi.ts";
 import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
@@ -151,8 +151,10 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
       switch (role) {
         case "proposer":
           return idle.watched(parts.proposer(timed, node, random), node);
-        case "acceptor":
-          return audited(parts.acceptor({ ...timed, isThrifty }, node), node, checkers.consensus);
+        case "acceptor": {
+          const newAcceptor = (given: cheap.Configuration): MultiRole => parts.acceptor(given, node);
+          return comparedAcceptor({ newAcceptor, configuration: { ...timed, isThrifty }, node, checkers, report });
+        }
         case "learner":
           return replicas.learns(
             node,

@@ -8,7 +8,7 @@ import type { ConsensusChecker } from "../../check/consensus.ts";
 import { sameValue } from "../../check/values.ts";
 import { learnsEach } from "../stores/catch-up-watch.ts";
 
-type Acceptor = RoleMachine<multi.Message, multi.Entry, multi.Delivery>;
+export type Acceptor = RoleMachine<multi.Message, multi.Entry, multi.Delivery>;
 
 export function audited(acceptor: Acceptor, node: number, consensus: ConsensusChecker): Acceptor {
   const step = acceptor.step.bind(acceptor);

@@ -32,7 +32,7 @@ import { proposingDue } from "./due.ts";
 import { drawLease, drawMostlyReads, siteAmong, withPatience } from "./leases.ts";
 import { NodeServer, type NodeServerOptions } from "./node-server.ts";
 import { NodeServers } from "./node-clients.ts";
-import { audited } from "./audited-acceptor.ts";
+import { comparedAcceptor } from "./compared-acceptor.ts";
 import { withTimeout } from "./timeouts.ts";
 import { drawLeaderTimes } from "../stores/leader-times.ts";
 import { MultiCheckers } from "./checkers.ts";
@@ -199,8 +199,10 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
       switch (role) {
         case "proposer":
           return leasedReads.counts(parts.proposer(timed(own, node), node, random, clock));
-        case "acceptor":
-          return audited(parts.acceptor(own, node, clock), node, checkers.consensus);
+        case "acceptor": {
+          const newAcceptor = (given: multi.Configuration): MultiRole => parts.acceptor(given, node, clock);
+          return comparedAcceptor({ newAcceptor, configuration: own, node, checkers, report });
+        }
         case "learner": {
           const learner = staleReads.counts(new multi.Learner(configuration, node, { clock, random }));
           return parts.learner(replicas.learns(node, learner), configuration, node, clock);
