@@ -14,6 +14,7 @@ const rules: Readonly<Partial<Record<string, string>>> = {
   delivery: "a learner must deliver each slot once, and in order",
   executors:
     "only one executor may be in charge, and it may answer only from writes that are chosen with no gap before them",
+  holdings: "a node may say that it has all chosen values only if it has them",
   idle: "auxiliaries must get no messages while all mains answer",
   instances: "a transaction must end as its chosen votes say",
   invariant: "no role may meet a state that its code rules out",

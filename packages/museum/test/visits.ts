@@ -22,6 +22,7 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^index-before-recovery$/, "reads"],
   [/^index-not-awaited$/, "linearizability", "ranges"],
   [/^joiner-counted-too-early$/, "p2c", "members"],
+  [/^known-taken-for-held$/, "holdings"],
   [/^(second-value-in-a-ballot|refusal-counted)$/, "p2c"],
   // The raised ballot is not on the disk either.
   [/^ballot-raised-in-place$/, "p2c", "ballots"],

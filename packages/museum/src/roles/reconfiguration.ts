@@ -135,6 +135,24 @@ const leftTooEarly: Exhibit = {
   options: { nodes: 3, faults: ["remove-node", "replace-node", "node-crash", "partition"] },
 };
 
+const knownTakenForHeld: Exhibit = {
+  name: "known-taken-for-held",
+  title: "An acceptor says that its node has all values, because it knows that they are chosen",
+  story:
+    "When its own learner is behind, an acceptor drops old slots as soon as other nodes have snapshots of them. It " +
+    "still knows that these slots are chosen, but its node no longer has their values. This acceptor does not tell " +
+    "the leader of the difference. So the leader counts a new member that is far behind as a copy of the state, and " +
+    "lets an old member leave that has a real one. One more failure can then lose the state.",
+  source: "Ongaro, Consensus: Bridging Theory and Practice (2014), §4.2.1: a new server catches up before it counts",
+  simulation: multiWithAcceptor(() => ({
+    output: (out) =>
+      rewrite(out.send, ({ message, ...envelope }) => ({
+        ...envelope,
+        message: message.kind === "HeartbeatAck" ? { ...message, missingThrough: 0 } : message,
+      })),
+  })),
+};
+
 const handedOverWithoutPhaseOne: Exhibit = {
   name: "handed-over-without-phase-1",
   title: "A leader names its successor, and the successor leads at once without phase 1",
@@ -223,5 +241,6 @@ export const reconfigurationExhibits: readonly Exhibit[] = [
   joinerCountedTooEarly,
   volatileKnowledge,
   leftTooEarly,
+  knownTakenForHeld,
   handedOverWithoutPhaseOne,
 ];

@@ -200,12 +200,31 @@ const lossWithinAChange: DrawCase = (randomness, { faultPoints, microseconds, me
   ];
 };
 
+/**
+ * A new node falls behind while it becomes a member, and then another member leaves. Mostly only its learner stands still,
+ * so that its acceptor knows of values that the node lacks.
+ */
+const joinerBehind: DrawCase = (randomness, { faultPoints, microseconds, membersChange }) => {
+  if (!membersChange || faultPoints["memberships-proposed"] === undefined) return [];
+  // Early, so that the other changes of the run wait for this one.
+  const at = randomness.integer(0, 200) * ms;
+  const reached = randomness.chance(0.25) ? "joiners-started" : "joiners-proposed";
+  const trigger: Trigger = { reached, after: randomness.integer(1, randomness.pick(delays)), part: "joiner" };
+  const lag = randomness.chance(0.8) ? { name: "pause", amount: learnerProcess } : { name: "late-frames", amount: 1 };
+  return [
+    { ...momentary, name: randomness.pick(["add-node", "replace-node"]), at },
+    { ...momentary, ...lag, microseconds: randomness.integer(1000, 4000) * ms, at, trigger },
+    { ...momentary, name: "remove-node", at: randomness.integer(at, microseconds) },
+  ];
+};
+
 /** Cases that are added to a few runs. Each has its own random numbers, so all other runs remain as they are without it. */
 const addedCases: Readonly<Record<string, DrawCase>> = {
   "at-a-restart": oldLeaderAtARestart,
   lag: learnersBehindAtAChange,
   "within-a-change": failureWithinAChange,
   "loss-within-a-change": lossWithinAChange,
+  "joiner-behind": joinerBehind,
 };
 const addedChance = 0.2;
 

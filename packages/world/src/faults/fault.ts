@@ -16,8 +16,9 @@ import type { Tally } from "../base/tally.ts";
 
 /**
  * The role of a node in the cluster when a fault begins. The holder is the member that knows most of the chosen values.
+ * The joiner is the last node that was started to become a member.
  */
-export type Part = "leader" | "former-leader" | "newest-member" | "holder";
+export type Part = "leader" | "former-leader" | "newest-member" | "holder" | "joiner";
 
 /** A situation for which a fault waits, so that it happens at a critical moment. */
 export interface Trigger {

@@ -1,10 +1,12 @@
 /**
  * Compares an acceptor with its log. What it has forgotten in a restart shows only if the right leader asks in time, so it is
- * asked at once. A Prepare would change it, so that goes to a twin, which has read the same entries.
+ * asked at once. A Prepare would change it, so that goes to a twin, which has read the same entries. Likewise, a false claim
+ * to have all values does harm only if the real holders then leave or fail, so each claim is checked when it is made.
  */
 import { addressOf, newOutput } from "@synod/protocol";
 import type * as multi from "@synod/protocol/internal/multi";
 import type { Report } from "../../base/violation.ts";
+import { Holdings } from "../../check/holdings.ts";
 import { WrittenLog } from "../../check/written-log.ts";
 import { audited, type Acceptor } from "./audited-acceptor.ts";
 import type { MultiCheckers } from "./checkers.ts";
@@ -22,11 +24,19 @@ export function comparedAcceptor({ newAcceptor, configuration, node, checkers, r
   const twin = newAcceptor({ ...configuration, lease: undefined });
   const acceptor = audited(newAcceptor(configuration), node, checkers.consensus);
   const log = new WrittenLog();
-  const [restore, lost, step] = [
-    acceptor.restore.bind(acceptor),
-    acceptor.lost?.bind(acceptor),
-    acceptor.step.bind(acceptor),
-  ];
+  const [restore, lost] = [acceptor.restore.bind(acceptor), acceptor.lost?.bind(acceptor)];
+  const [step, tick] = [acceptor.step.bind(acceptor), acceptor.tick.bind(acceptor)];
+  const holdings = new Holdings(node, log, checkers, report);
+  /** Follows what an action adds to the output. */
+  const follow = (out: multi.Output, act: () => void): void => {
+    const [written, sent, waiting] = [out.persist.length, out.send.length, out.sendAfterPersist.length];
+    act();
+    for (const entry of out.persist.slice(written)) log.add(entry);
+    // An auxiliary keeps no values, and no leader counts on it for them.
+    if (configuration.auxiliaries.includes(node)) return;
+    for (const { message } of [...out.send.slice(sent), ...out.sendAfterPersist.slice(waiting)])
+      if (message.kind === "Promised" || message.kind === "HeartbeatAck") holdings.claims(message);
+  };
   let [hasBegun, isDamaged] = [false, false];
   acceptor.restore = (entry) => {
     log.add(entry);
@@ -42,8 +52,9 @@ export function comparedAcceptor({ newAcceptor, configuration, node, checkers, r
     const wrong = hasBegun ? undefined : differenceOf(twin, node, log, isDamaged);
     if (wrong !== undefined) report("recovery", `acceptor ${node} comes back with ${wrong}`);
     hasBegun = true;
-    step(from, message, out);
+    follow(out, () => step(from, message, out));
   };
+  acceptor.tick = (out) => follow(out, () => tick(out));
   return acceptor;
 }
 

@@ -38,6 +38,7 @@ export class MultiReached {
   #leader: Ballot = 0;
   #leaderNode: number | undefined;
   #formerLeader: number | undefined;
+  #joiner: number | undefined;
   /** For each node, the last ballot with which it led. */
   readonly #led = new Map<number, Ballot>();
   /** Acceptors that have sent nothing since their start. */
@@ -64,6 +65,8 @@ export class MultiReached {
         return Math.max(...consensus.members.members);
       case "holder":
         return this.#holder();
+      case "joiner":
+        return this.#joiner;
     }
   }
 
@@ -97,6 +100,9 @@ export class MultiReached {
       case "ReadIndex":
         if (roleOf(from) === "acceptor") this.count("read-indexes");
         return;
+      case "HeartbeatAck":
+        if (message.missingThrough > 0 && nodeOf(from) === this.#joiner) this.count("joiners-behind");
+        return;
       case "Transfer":
         return this.#handovers.asked(message.node);
       case "TakeOver":
@@ -118,6 +124,13 @@ export class MultiReached {
       default:
         return;
     }
+  }
+
+  /** An acceptor has started for the first time. */
+  started(acceptor: number): void {
+    if (acceptor <= this.#options.checkers.consensus.members.highest) return;
+    this.#joiner = acceptor;
+    this.count("joiners-started");
   }
 
   /** An acceptor has started again. */
@@ -179,6 +192,7 @@ export class MultiReached {
     if (value.length === 0) this.count("no-ops");
     else if (isMembershipValue(value)) {
       this.count("memberships-proposed");
+      if ((this.#joiner ?? 0) > checkers.consensus.members.highest) this.count("joiners-proposed");
       this.#judgeHolders();
     }
     if (checkers.consensus.wasBegunBefore(ballot, slot)) this.count("slots-finished");

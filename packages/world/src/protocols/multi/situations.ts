@@ -19,6 +19,7 @@ export function faultPointsOf(membersChange: boolean, hasLeases: boolean): Fault
 
 export const situations: Readonly<Record<string, string>> = {
   "members-behind-at-a-change": "members change while a member lacks slots that others have dropped from their logs",
+  "joiners-behind": "a new node has dropped slots from its log before its own learner has a snapshot of them",
   "last-holders-at-a-change": "members change while only one member has the slots that were dropped from the logs",
   "disks-lost-within-a-change": "a disk is lost or damaged while members change",
   "members-unknown": "a node that was cut off asks only nodes that have left",

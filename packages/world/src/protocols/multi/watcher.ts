@@ -102,8 +102,10 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
 
   began(address: Address, recovered: RoleRecovered): void {
     const log = this.lives.began(address, recovered);
-    if (log !== undefined && this.lives.lifeOf(address) > 1) this.#reached.restarted(nodeOf(address));
-    if (log !== undefined) this.#checkers.consensus.began(nodeOf(address), log, recovered.damage !== undefined);
+    if (log === undefined) return;
+    if (this.lives.lifeOf(address) > 1) this.#reached.restarted(nodeOf(address));
+    else this.#reached.started(nodeOf(address));
+    this.#checkers.consensus.began(nodeOf(address), log, recovered.damage !== undefined);
   }
 
   durable(address: Address, entry: multi.Entry): void {
