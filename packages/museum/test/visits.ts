@@ -28,6 +28,7 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^ballot-raised-in-place$/, "p2c", "ballots"],
   [/^(ballot-reused|same-identity)$/, "ballots"],
   [/^(same-acceptor-twice|minority-learned|votes-across-ballots|unverified-commit|old-votes-commit)$/, "learning"],
+  [/^vote-of-an-earlier-ballot$/, "learning"],
   [/^(equal-ballot-refused|duel-without-backoff|knowledge-not-recorded|stalled-leader-stays)$/, "progress"],
   [/^(silence-slept-through|voter-asleep)$/, "progress"],
   [

@@ -18,7 +18,9 @@ const drawn = (given: Partial<CornerCasesSetting> = {}) =>
 test("the faults include each kind that is only for corner cases, and end in time", () => {
   const faults = drawn();
   const names = new Set(faults.map(({ name }) => name));
-  expect([...names]).toEqual(expect.arrayContaining(["late-frames", "clocks-apart", "torn-rename"]));
+  expect([...names]).toEqual(
+    expect.arrayContaining(["late-frames", "late-votes", "late-proposals", "clocks-apart", "torn-rename"]),
+  );
   for (const { at, microseconds, index } of faults) {
     expect(at + microseconds).toBeLessThanOrEqual(setting.microseconds);
     expect(index).toBeGreaterThanOrEqual(7);

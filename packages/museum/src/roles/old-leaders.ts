@@ -48,4 +48,23 @@ const heartbeatsNumberedAgain: Exhibit = {
   options: { nodes: 3, cornerCases: true },
 };
 
-export const oldLeaderExhibits: readonly Exhibit[] = [trimmedSlotAlwaysAccepted, heartbeatsNumberedAgain];
+const voteOfAnEarlierBallot: Exhibit = {
+  name: "vote-of-an-earlier-ballot",
+  title: "A leader that is elected again counts votes for its earlier proposals as votes for its new ones",
+  story:
+    "A vote goes to the proposer that has asked for it, so it seems enough that it names the slot. But the same node may " +
+    "lead again with a higher ballot, and propose in the same slot, before the vote arrives. This leader does not compare " +
+    "the ballots. It takes its new proposal for chosen, although the voters may never have seen it, and the next leader " +
+    "is free to choose another value.",
+  source: "Paxos Made Simple §2.2: a value is chosen when a majority has accepted a single proposal",
+  simulation: multiWithProposer((status) => ({
+    step: (from, message, step) =>
+      step(from, message.kind === "Accepted" ? { ...message, ballot: Number(status().ballot) } : message),
+  })),
+};
+
+export const oldLeaderExhibits: readonly Exhibit[] = [
+  trimmedSlotAlwaysAccepted,
+  heartbeatsNumberedAgain,
+  voteOfAnEarlierBallot,
+];

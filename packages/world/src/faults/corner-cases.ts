@@ -139,7 +139,8 @@ const cases: readonly DrawCase[] = [
   manySessions,
 ];
 
-/** In `role-crash` and `pause`, the processes of a node's acceptor and learner, where each role has a process. */
+/** In `role-crash` and `pause`, the processes of a node's roles, where each role has a process. */
+const proposerProcess = 0;
 const acceptorProcess = 1;
 const learnerProcess = 2;
 
@@ -218,6 +219,37 @@ const joinerBehind: DrawCase = (randomness, { faultPoints, microseconds, members
   ];
 };
 
+/**
+ * A leader's proposals, or the votes for them, arrive in the next ballot. The leader restarts meanwhile. This happens several
+ * times in a run, so that the same node is sometimes elected again.
+ */
+const lateForTheBallot: DrawCase = (randomness, { faultPoints, microseconds }) => {
+  if (faultPoints["leader-changes"] === undefined) return [];
+  const trigger: Trigger = { reached: "proposals", after: 1, part: "leader" };
+  return [0, 1, 2, 3].flatMap((quarter) => {
+    const at = Math.floor((quarter * microseconds) / 4);
+    const late = randomness.chance(0.75) ? { name: "late-votes", amount: 1 } : { name: "late-proposals", amount: 0 };
+    const later = { ...trigger, after: randomness.integer(5, 50) * ms };
+    return [
+      { ...momentary, ...late, microseconds, at, trigger, until: "leader-changes" },
+      { ...momentary, name: "role-crash", amount: proposerProcess, microseconds: 1, at, trigger: later },
+    ];
+  });
+};
+
+/** Votes or proposals from or to a node arrive when it has left, or when another one has. */
+const lateForTheMembers: DrawCase = (randomness, { faultPoints, nodes, microseconds, membersChange }) => {
+  if (!membersChange || faultPoints["members-removed"] === undefined) return [];
+  const at = randomness.integer(0, Math.floor(microseconds / 2));
+  const node = randomness.pick(nodes);
+  const leaver = randomness.chance(0.7) ? node : randomness.pick(nodes);
+  const late = { name: randomness.pick(["late-votes", "late-proposals"]), amount: randomness.integer(0, 1) };
+  return [
+    { ...late, nodes: [node], microseconds, at, until: "members-removed" },
+    { ...momentary, name: randomness.pick(["replace-node", "remove-node"]), nodes: [leaver], at },
+  ];
+};
+
 /** Cases that are added to a few runs. Each has its own random numbers, so all other runs remain as they are without it. */
 const addedCases: Readonly<Record<string, DrawCase>> = {
   "at-a-restart": oldLeaderAtARestart,
@@ -225,6 +257,8 @@ const addedCases: Readonly<Record<string, DrawCase>> = {
   "within-a-change": failureWithinAChange,
   "loss-within-a-change": lossWithinAChange,
   "joiner-behind": joinerBehind,
+  "late-for-the-ballot": lateForTheBallot,
+  "late-for-the-members": lateForTheMembers,
 };
 const addedChance = 0.2;
 

@@ -98,6 +98,20 @@ const lateFrames: FaultKind = {
     network.begin({ name, clogs: (from, to) => nodes.includes(amount === 0 ? from : to) }),
 };
 
+/** Like `late-frames`, for one kind of message. Heartbeats and promises pass, so the cluster can move on meanwhile. */
+function lateKind(name: string, what: string, heldKind: string): FaultKind {
+  return {
+    ...lateFrames,
+    name,
+    title: `${what} from or to a node are held back until the next ballot, or until the members have changed`,
+    begin: ({ nodes, amount }, { network }) =>
+      network.begin({
+        name,
+        holdsBack: (from, to, kind) => kind === heldKind && nodes.includes(amount === 0 ? from : to),
+      }),
+  };
+}
+
 export const networkFaults: readonly FaultKind[] = [
   loss,
   duplication,
@@ -106,5 +120,7 @@ export const networkFaults: readonly FaultKind[] = [
   reordering,
   clog,
   lateFrames,
+  lateKind("late-votes", "votes", "Accepted"),
+  lateKind("late-proposals", "proposals", "Accept"),
   ...partitions,
 ];

@@ -18,6 +18,8 @@ export interface NetworkFault {
   readonly cuts?: (from: number, to: number) => boolean;
   /** Whether frames are held back until the fault ends, instead of being lost. */
   readonly clogs?: (from: number, to: number) => boolean;
+  /** Whether messages of a kind are held back until the fault ends, while the others pass. */
+  readonly holdsBack?: (from: number, to: number, kind: string) => boolean;
   /** The probabilities that a frame is lost, delivered twice, or damaged. */
   readonly loss?: number;
   readonly duplication?: number;
@@ -98,16 +100,8 @@ export class Network {
   /** Creates the transport of an endpoint, and replaces the previous one. */
   connect(endpoint: Endpoint): Transport {
     const counters = newTransportCounters();
-    const paths = this.#pathsOf(endpoint);
     let closed = false;
-    const pathTo = (to: Endpoint): Path => {
-      let path = paths.get(to);
-      if (path === undefined) {
-        path = { from: endpoint, to, lastArrival: 0 };
-        paths.set(to, path);
-      }
-      return path;
-    };
+    const pathTo = (to: Endpoint): Path => this.#path(endpoint, to);
     const send = (to: Endpoint, frame: Uint8Array): boolean => {
       if (closed) return false;
       counters.sentFrames += 1;
@@ -144,6 +138,17 @@ export class Network {
     };
   }
 
+  /** Whether a fault takes a message between two nodes. It then travels later, in a frame of its own. */
+  holdsBack(from: Endpoint, to: Endpoint, kind: string, frameOf: () => Uint8Array): boolean {
+    for (const [fault, clogged] of this.#faults) {
+      if (fault.holdsBack?.(nodeOf(from), nodeOf(to), kind) !== true || nodeOf(from) === nodeOf(to)) continue;
+      this.#options.faults.count(fault.name);
+      if (clogged.length < mostClogged) clogged.push({ path: this.#path(from, to), frame: frameOf() });
+      return true;
+    }
+    return false;
+  }
+
   /** Whether a fault has damaged this frame. The receiver must refuse it. */
   isDamaged(frame: Uint8Array): boolean {
     return this.#damaged.has(frame);
@@ -158,13 +163,12 @@ export class Network {
     return this.#impersonating.has(frame);
   }
 
-  #pathsOf(endpoint: Endpoint): Map<Endpoint, Path> {
-    let paths = this.#paths.get(endpoint);
-    if (paths === undefined) {
-      paths = new Map();
-      this.#paths.set(endpoint, paths);
-    }
-    return paths;
+  #path(from: Endpoint, to: Endpoint): Path {
+    let paths = this.#paths.get(from);
+    if (paths === undefined) this.#paths.set(from, (paths = new Map()));
+    let path = paths.get(to);
+    if (path === undefined) paths.set(to, (path = { from, to, lastArrival: 0 }));
+    return path;
   }
 
   #send(path: Path, frame: Uint8Array): void {

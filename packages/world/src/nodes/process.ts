@@ -74,6 +74,8 @@ export interface ProcessPlan {
 class WatchedHost<Message> extends Host<Message> {
   watch: (from: Address, to: Address, message: Message) => void = () => undefined;
   received: (from: Address, to: Address, message: Message) => void = () => undefined;
+  /** Whether a fault takes the message, so that the host does not send it. */
+  isHeldBack: (from: Address, to: Address, message: Message) => boolean = () => false;
   /** Accepts any sender that a frame names. Only for one of the known bugs. */
   believesNames = false;
 
@@ -88,7 +90,7 @@ class WatchedHost<Message> extends Host<Message> {
 
   override send(from: Address, to: Address, message: Message, mayWait?: boolean): void {
     this.watch(from, to, message);
-    super.send(from, to, message, mayWait);
+    if (!this.isHeldBack(from, to, message)) super.send(from, to, message, mayWait);
   }
 
   protected override livesAt(address: Address, endpoint: Endpoint): boolean {
@@ -161,6 +163,8 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
       sent(from, to, message);
       impersonate?.(from, to, message);
     };
+    host.isHeldBack = (from, to, message) =>
+      network.holdsBack(this.plan.endpoint, route(to), message.kind, () => this.#frameOf(from, to, message));
     host.received = (from, to, message) => this.#world.cast.watcher.received?.(from, to, message);
     this.#host = host;
     this.#world.lived("starts");
@@ -330,19 +334,24 @@ export class Process<Message extends { readonly kind: string }, Entry extends Me
     life: number,
     transport: Transport,
   ): ((from: Address, to: Address, message: Message) => void) | undefined {
-    const { cast, codec, lied, lies, network, randomness, route } = this.#world;
+    const { cast, lied, lies, network, randomness, route } = this.#world;
     if (cast.liars?.includes(this.node) !== true) return undefined;
     const random = randomness.stream("impersonation", this.plan.endpoint, life);
     return (from, to, message) => {
       if (nodeOf(to) === this.node || !random.chance(lies.impersonation)) return;
       const another = addressOf(roleOf(from), random.pick(cast.nodes.filter((node) => node !== this.node)));
       lied("impersonation");
-      const writer = new FrameWriter(codec, { group: 0, checksum: true });
-      writer.add(another, to, message);
-      const frame = writer.take();
+      const frame = this.#frameOf(another, to, message);
       network.impersonates(frame);
       transport.send(route(to), frame);
     };
+  }
+
+  #frameOf(from: Address, to: Address, message: Message): Uint8Array<ArrayBuffer> {
+    const { codec, network } = this.#world;
+    const writer = new FrameWriter(codec, { group: 0, checksum: !network.sharesMemory });
+    writer.add(from, to, message);
+    return writer.take();
   }
 
   /** Creates the signatures of the node, until the process ends. */

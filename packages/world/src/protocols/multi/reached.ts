@@ -189,6 +189,7 @@ export class MultiReached {
   /** A leader proposes a value for the first time in its ballot. */
   proposed({ ballot, slot, commitPoint, value }: multi.Accept): void {
     const { limits, checkers } = this.#options;
+    this.count("proposals");
     if (value.length === 0) this.count("no-ops");
     else if (isMembershipValue(value)) {
       this.count("memberships-proposed");
