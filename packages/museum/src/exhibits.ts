@@ -37,6 +37,7 @@ import { farewellExhibits } from "./roles/farewells.ts";
 import { manyCallsExhibits } from "./clients/many-calls.ts";
 import { oldLeaderExhibits } from "./roles/old-leaders.ts";
 import { unfinishedChangeExhibits } from "./roles/unfinished-changes.ts";
+import { quotaExhibits } from "./clients/quota.ts";
 import { renameExhibits } from "./disks/renames.ts";
 import { revisionExhibits } from "./clients/revisions.ts";
 import { sessionExhibits } from "./clients/sessions.ts";
@@ -80,6 +81,7 @@ const all: readonly Exhibit[] = [
   ...lockExhibits,
   ...watchExhibits,
   ...revisionExhibits,
+  ...quotaExhibits,
   ...byzantineExhibits,
   ...fastByzantineExhibits,
   ...commitExhibits,

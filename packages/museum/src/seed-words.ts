@@ -30,6 +30,7 @@ const rules: Readonly<Partial<Record<string, string>>> = {
   progress: "once the faults are over, all must go on",
   promises: "an acceptor must not take part in a ballot below one that it has promised",
   durability: "what a role has told must be on its disk",
+  quota: "a store must refuse exactly the writes that would let it outgrow its quota",
   ranges: "all pages of a range must show the same revision",
   reads: "a read must be sure to see all that was chosen before it",
   recovery: "after a restart, an acceptor must know what its log says",

@@ -1,11 +1,12 @@
-/** Gives some runs of Multi-Paxos to executors: to queues and schedules, or to machines. The other runs stay as they are. */
+/** Gives some runs of Multi-Paxos to queues and schedules, to machines, or to a full store. The other runs stay as they are. */
 import { jobCast } from "../jobs/job-cast.ts";
+import { fullStoreCast, type FullStoreParts } from "../protocols/multi/full-store.ts";
 import { newMultiProtocol, type MultiProtocol } from "../protocols/multi/multi.ts";
 import type { HostingParts } from "./hosting.ts";
 import { machineCast } from "./machine-cast.ts";
 
 /** The probability of each kind, if nothing else was drawn or asked for that its clients would replace. */
-const [jobsChance, machinesChance] = [1 / 5, 1 / 8];
+const [jobsChance, machinesChance, fullStoreChance] = [1 / 5, 1 / 8, 1 / 12];
 
 const situations = {
   "batches-undone": "an executor loses its epoch before its batches are chosen",
@@ -15,10 +16,11 @@ const situations = {
   "executors-ended": "an executor ends during a turn",
   "machine-migrate": "a node with newer code migrates a machine",
   "machine-reads-stale": "an executor that is not in charge answers a query",
+  "stores-full": "a store refuses a write, because it has reached its quota",
 };
 
 /** @param parts parts that replace the real ones */
-export function newHostedProtocol(parts: Partial<HostingParts> = {}): MultiProtocol {
+export function newHostedProtocol(parts: Partial<HostingParts & FullStoreParts> = {}): MultiProtocol {
   const protocol = newMultiProtocol();
   return {
     ...protocol,
@@ -29,8 +31,9 @@ export function newHostedProtocol(parts: Partial<HostingParts> = {}): MultiProto
       if (asked.some((each) => each !== undefined) || setting.isMild || setting.longValues)
         return protocol.cast(setting);
       if (!setting.membersChange && randomness.stream("jobs").chance(jobsChance)) return jobCast(setting, [], parts);
-      return randomness.stream("executors").chance(machinesChance)
-        ? machineCast(setting, parts)
+      if (randomness.stream("executors").chance(machinesChance)) return machineCast(setting, parts);
+      return randomness.stream("full-store").chance(fullStoreChance)
+        ? fullStoreCast(setting, parts)
         : protocol.cast(setting);
     },
   };

@@ -10,7 +10,7 @@ import { DeliveryChecker } from "../../check/delivery.ts";
 import { isMembershipValue } from "../../check/members.ts";
 import { OnceChecker } from "../../check/once.ts";
 import { ReplicasChecker } from "../../check/replicas.ts";
-import type { ExecutedBy } from "../../check/sessions.ts";
+import type { ExecutedBy, RequestRun } from "../../check/sessions.ts";
 import { SnapshotsChecker } from "../../check/snapshots.ts";
 import { RecordedStore } from "../../check/recorded-store.ts";
 import { WatchedMachine } from "../../check/watched-machine.ts";
@@ -35,6 +35,11 @@ export interface ChosenSlots {
   chosen(slot: number): Value | undefined;
   /** The number of used ballots. */
   readonly ballots: number;
+}
+
+/** Gets the requests for the store that run in each slot. */
+interface RequestFollower {
+  runs(slot: number, requests: readonly RequestRun[]): void;
 }
 
 /** For protocols in which replicas may apply values in different orders. */
@@ -83,6 +88,7 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
   #written: WrittenKeys | undefined;
   /** The changes and leases of the store, if any client uses revisions. */
   #store: RecordedStore | undefined;
+  readonly #followers: RequestFollower[] = [];
   /** The slots up to this one were passed to the checker of commands. */
   #shownThrough = 0;
 
@@ -110,14 +116,19 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
       const isMembership = isMembershipValue(value);
       if (isMembership) this.#reached.count("memberships-chosen");
       const requests = this.#once.chosen(this.#shownThrough, isMembership ? noOp : value);
-      if (this.#written === undefined && this.#store === undefined) continue;
+      if (this.#followers.length === 0) continue;
       const ofStore = requests.map((run) => ({
         ...run,
         commands: run.commands.filter(([kind]) => !besideStore.has(kind)),
       }));
-      this.#written?.runs(this.#shownThrough, ofStore);
-      this.#store?.runs(this.#shownThrough, ofStore);
+      for (const follower of this.#followers) follower.runs(this.#shownThrough, ofStore);
     }
+  }
+
+  /** Must be called before the first slot is chosen. */
+  followRequests<Follower extends RequestFollower>(follower: Follower): Follower {
+    this.#followers.push(follower);
+    return follower;
   }
 
   /** Also follows the requests that executors run. */
@@ -187,7 +198,7 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
 
   /** Records the values of the store's keys, beginning with the first slot. */
   recordWrites(): WrittenKeys {
-    this.#written ??= new WrittenKeys(this.hasRevisions);
+    this.#written ??= this.followRequests(new WrittenKeys(this.hasRevisions));
     return this.#written;
   }
 
@@ -198,7 +209,7 @@ export class ReplicaCheckers<Consensus extends ChosenSlots> {
 
   /** Records the changes and leases of a store with revisions, beginning with the first slot. */
   recordStore(now: () => number, report: Report): RecordedStore {
-    this.#store ??= new RecordedStore(this.hasRevisions, now, report, this.#reached);
+    this.#store ??= this.followRequests(new RecordedStore(this.hasRevisions, now, report, this.#reached));
     return this.#store;
   }
 

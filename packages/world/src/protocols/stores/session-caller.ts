@@ -6,6 +6,7 @@
 import { addressOf, nodeOf, type Access, type Address, type ServiceMessage } from "@synod/protocol";
 import { LimitError, Overloaded, type ClientError, type Session, type SessionOptions } from "@synod/client";
 import type { HostedActor } from "@synod/driver";
+import { StoreError } from "@synod/machines";
 import type { Tally } from "../../base/tally.ts";
 import type { Report } from "../../base/violation.ts";
 import type { Caller, CallerSurroundings } from "../../protocol.ts";
@@ -268,6 +269,8 @@ export class SessionCaller implements Caller<ServiceMessage>, HostedActor<Servic
 
 /** How an operation without an answer has ended, in the terms of the history. */
 function endOf({ kind }: Operation, error: ClientError): "refused" | "fail" | "info" {
+  // Whether the store is full depends on all its keys, so the history of one key cannot explain that.
+  if (error instanceof StoreError && error.reason === "noSpace") return "fail";
   const { outcome } = error._tag === "CommandRefused" ? error : {};
   if (outcome === "refused") return "refused";
   const refusedAtOnce = error._tag === "Overloaded" && !error.mayTakeEffect;
