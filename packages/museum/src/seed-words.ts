@@ -40,6 +40,7 @@ const rules: Readonly<Partial<Record<string, string>>> = {
   safety: "a ballot must keep all commands that may be chosen, in their order",
   sessions: "all replicas must know the same sessions, each of one client",
   validity: "only what was asked for may be proposed, and only what was proposed may be accepted",
+  versions: "each version of a machine may begin only once, and not after a later one",
   views: "members must agree on each view, by a majority",
   votes: "an acceptor may vote for only one value in a slot and ballot",
   watches: "a watch must miss no change",

@@ -57,6 +57,7 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^(answer-before-its-writes|two-executors-in-charge)$/, "executors"],
   [/^batch-after-a-gap$/, "executors", "once", "model"],
   [/^append-beyond-the-quota$/, "quota"],
+  [/^migrated-twice$/, "versions"],
   [/^session-number-given-twice$/, "sessions"],
   [/^(reply-of-another-request|retry-under-new-number|answer-taken-by-position)$/, "once", "linearizability"],
   [/^(delivered-before-all-hold|held-before-it-is-logged)$/, "stability"],

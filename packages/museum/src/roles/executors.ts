@@ -69,4 +69,33 @@ const batchAfterAGap: Exhibit = {
   }),
 };
 
-export const executorExhibits: readonly Exhibit[] = [answerBeforeItsWrites, twoExecutorsInCharge, batchAfterAGap];
+const migratedTwice: Exhibit = {
+  name: "migrated-twice",
+  title: "Replicas store the migrated state of a machine, but keep the number of its first version",
+  story:
+    "The executor that has migrated a machine knows the new version, so all is well as long as it stays in charge. But " +
+    "the next executor loads the machine from its replica, finds the old number, and migrates the new state once more. " +
+    "A migration that converts prices to cents then multiplies them by ten thousand. The version must change together " +
+    "with the state, so that each version begins once.",
+  source: "Rae et al. 2013, Online, Asynchronous Schema Change in F1, §2: the schema is stored with the data",
+  simulation: changed(newHostedProtocol, {
+    newMachine: (store, host) =>
+      new (class extends StoreWithMachines {
+        override apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
+          const before = Array.from(this.journals?.names ?? [], (name) => ({
+            name,
+            ...this.journals?.summaryOf(name),
+          }));
+          super.apply(command, reply, slot);
+          for (const { name, version } of before) Object.assign(this.journals?.summaryOf(name) ?? {}, { version });
+        }
+      })(store, host),
+  }),
+};
+
+export const executorExhibits: readonly Exhibit[] = [
+  answerBeforeItsWrites,
+  twoExecutorsInCharge,
+  batchAfterAGap,
+  migratedTwice,
+];

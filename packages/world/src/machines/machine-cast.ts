@@ -12,7 +12,7 @@ import { Model } from "./model.ts";
 import { Subscriber } from "./subscriber.ts";
 import { WallClocks } from "./wall-clocks.ts";
 
-const upgradeChance = 0.4;
+const upgradeChance = 2 / 3;
 const subscribed = { machine: bank.name, version: oldBank.version, name: "balances", input: undefined };
 
 /** @param parts parts that replace the real ones */

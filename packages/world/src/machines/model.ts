@@ -11,7 +11,7 @@ import {
   stepKind,
   utf8,
 } from "@synod/machines/internal";
-import { writePlainData, type CallName } from "@synod/machines/internal";
+import { writePlainData, type CallName, type MachineDefinition } from "@synod/machines/internal";
 import { ByteReader, ByteWriter, crc32c } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";
@@ -100,7 +100,17 @@ export class Model implements Judge {
     if (step[0] === stepKind.command) return asked && this.#command(asked);
     if (code === undefined) return this.#report("model", "a timer is of no known machine");
     if (step[0] === stepKind.timer) return this.#timer(code.name, step[2]);
-    this.#reached.count(this.#machines.has(code.name) ? "machine-migrate" : "machine-initial");
+    this.#begin(code);
+  }
+
+  #begin(code: MachineDefinition): void {
+    const present = this.#machines.get(code.name)?.code.version;
+    if (present !== undefined && present >= code.version)
+      this.#report(
+        "versions",
+        `version ${code.version} of ${code.name} begins, but version ${present} has begun before`,
+      );
+    this.#reached.count(present === undefined ? "machine-initial" : "machine-migrate");
     this.#machines = begun(this.#machines, code);
   }
 

@@ -36,7 +36,7 @@ function withTurns(change: (turn: Turn, count: number) => Turn): Partial<Hosting
 }
 
 test.for<[string, Parameters<typeof withTurns>[0], string]>([
-  ["forgets its machines", (turn, count) => (count === 20 ? { ...turn, isFresh: true } : turn), "model"],
+  ["forgets its machines", (turn, count) => (count === 20 ? { ...turn, isFresh: true } : turn), "versions"],
   ["runs a request twice", (turn) => ({ ...turn, requests: [...turn.requests, ...turn.requests] }), "once"],
 ])("the checkers find an executor that %s", ([, change, checker]) => {
   expect(runOf({ seed: 1, faults: ["none"] }, withTurns(change)).violation?.checker).toBe(checker);
