@@ -14,6 +14,7 @@ const rules: Readonly<Partial<Record<string, string>>> = {
   delivery: "a learner must deliver each slot once, and in order",
   executors:
     "only one executor may be in charge, and it may answer only from writes that are chosen with no gap before them",
+  fencing: "each holder of a lock has a higher token, and only the newest token counts",
   holdings: "a node may say that it has all chosen values only if it has them",
   idle: "auxiliaries must get no messages while all mains answer",
   instances: "a transaction must end as its chosen votes say",
@@ -21,7 +22,7 @@ const rules: Readonly<Partial<Record<string, string>>> = {
   learning: "only a chosen value may count as chosen",
   leases: "a lease must end neither before its time nor long after it",
   linearizability: "clients must be answered as by a single copy",
-  locks: "a lock has one holder at a time, and each holder a higher token",
+  locks: "a lock has one holder at a time",
   members: "only the members of a slot may choose its value",
   "node-numbers": "a node must run with one disk only",
   once: "a command must run once, and its client must get the answer of that run",

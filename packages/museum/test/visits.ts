@@ -64,7 +64,7 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   // An end that nobody has proposed may also leave the members without a common view.
   [/^row-seen-half-written$/, "views", "progress"],
   [/^(view-without-majority|ragged-end-cut-by-each)$/, "stability", "views"],
-  [/^(lock-freed-blindly|lock-token-of-the-clock)$/, "locks"],
+  [/^(lock-freed-blindly|lock-token-of-the-clock)$/, "locks", "fencing"],
   [/^(watch-begun-after-reading|watch-forgets-the-gone|watch-goes-on-behind)$/, "watches", "progress"],
   [/^(lease-ended-by-a-follower|lease-measured-anew|lease-slept-through)$/, "leases"],
   [/^watch-continued-at-the-present$/, "changes"],

@@ -19,6 +19,7 @@ export class Course {
   readonly clock = new Clock();
   readonly reached = new Tally();
   #violation: Violation | undefined;
+  #waived: readonly string[] = [];
 
   /** The first rule that was broken; undefined as long as all hold. */
   get violation(): Violation | undefined {
@@ -26,8 +27,14 @@ export class Course {
   }
 
   readonly report: Report = (checker, message, during) => {
+    if (this.#waived.includes(checker)) return;
     this.#violation ??= { checker, message, at: this.clock.now, ...(during === undefined ? {} : { during }) };
   };
+
+  /** A fault has broken an assumption of these checkers, so their rules are not promised for the rest of the run. */
+  waive(checkers: readonly string[]): void {
+    this.#waived = checkers;
+  }
 
   /** Runs events until a time, until `done` returns true, or until a rule is broken. */
   go(until: number, done: () => boolean = () => false): void {

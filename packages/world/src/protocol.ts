@@ -218,6 +218,8 @@ export interface Cast<Message, Entry extends Message, Delivery> {
   nodeAs?(part: Part): number | undefined;
   /** The situations for which faults may wait, by the names under which the run counts them; by default none. */
   readonly faultPoints?: FaultPoints;
+  /** The checkers whose rules hold only while all clocks keep the allowed drift; by default none. */
+  readonly needingClocks?: readonly string[];
   /** Faults that happen besides the drawn ones, such as the restarts of an upgrade. */
   readonly plannedFaults?: readonly Omit<Fault, "index">[];
   readonly people: number;

@@ -19,7 +19,14 @@ test("the faults include each kind that is only for corner cases, and end in tim
   const faults = drawn();
   const names = new Set(faults.map(({ name }) => name));
   expect([...names]).toEqual(
-    expect.arrayContaining(["late-frames", "late-votes", "late-proposals", "clocks-apart", "torn-rename"]),
+    expect.arrayContaining([
+      "late-frames",
+      "late-votes",
+      "late-proposals",
+      "clocks-apart",
+      "wrong-clock",
+      "torn-rename",
+    ]),
   );
   for (const { at, microseconds, index } of faults) {
     expect(at + microseconds).toBeLessThanOrEqual(setting.microseconds);

@@ -34,7 +34,7 @@ export class LockChecker {
     const { key, token } = lock;
     const before = this.#given.get(key) ?? 0;
     if (token <= before) {
-      this.#report("locks", `${holder} takes ${key} with token ${token}, and an earlier holder had ${before}`);
+      this.#report("fencing", `${holder} takes ${key} with token ${token}, and an earlier holder had ${before}`);
     }
     this.#given.set(key, Math.max(token, before));
     const holdings = this.#holdings.get(key) ?? new Set();
@@ -57,7 +57,7 @@ export class LockChecker {
     const latest = this.#given.get(key) ?? 0;
     return (isHeld) => {
       if (isHeld && token < latest)
-        this.#report("locks", `the store accepts token ${token} of ${holder}, although ${key} has had ${latest}`);
+        this.#report("fencing", `the store accepts token ${token} of ${holder}, although ${key} has had ${latest}`);
     };
   }
 
@@ -66,7 +66,10 @@ export class LockChecker {
     const fence = this.#fences.get(key);
     if (fence !== undefined && token < fence.token) return false;
     if (fence?.token === token && fence.holder !== holder) {
-      this.#report("locks", `writes of ${fence.holder} and ${holder} with token ${token} of ${key} are both accepted`);
+      this.#report(
+        "fencing",
+        `writes of ${fence.holder} and ${holder} with token ${token} of ${key} are both accepted`,
+      );
     }
     this.#fences.set(key, { token, holder });
     return true;

@@ -5,6 +5,7 @@
 import { microsecondsPerMillisecond as ms, microsecondsPerSecond } from "../base/clock.ts";
 import type { Randomness } from "../base/randomness.ts";
 import type { Fault, FaultKind, Part, Trigger } from "./fault.ts";
+import { wrongClock } from "./process.ts";
 
 /** The situations of a protocol for which faults can wait, each with the roles in it that a fault can affect. */
 export type FaultPoints = Readonly<Record<string, readonly Part[]>>;
@@ -250,6 +251,20 @@ const lateForTheMembers: DrawCase = (randomness, { faultPoints, nodes, microseco
   ];
 };
 
+/** A clock is far outside the allowed drift. Often it is that of a leader, which is then cut off. */
+const clockBeyondTheDrift: DrawCase = (randomness, { faultPoints, nodes, microseconds }) => {
+  const drawn = wrongClock.draw(randomness, nodes);
+  if (drawn === undefined || faultPoints["leader-changes"] === undefined) return [];
+  const wrong = { ...drawn, name: wrongClock.name };
+  if (randomness.chance(0.5)) return [{ ...wrong, at: randomness.integer(0, Math.floor(microseconds / 2)) }];
+  const trigger: Trigger = { reached: "leader-changes", after: randomness.integer(1, 500) * ms, part: "leader" };
+  const later = { ...trigger, after: trigger.after + randomness.integer(0, 200) * ms };
+  return [
+    { ...wrong, at: 0, trigger },
+    { ...momentary, name: "partition", microseconds: drawn.microseconds, at: 0, trigger: later },
+  ];
+};
+
 /** Cases that are added to a few runs. Each has its own random numbers, so all other runs remain as they are without it. */
 const addedCases: Readonly<Record<string, DrawCase>> = {
   "at-a-restart": oldLeaderAtARestart,
@@ -259,6 +274,7 @@ const addedCases: Readonly<Record<string, DrawCase>> = {
   "joiner-behind": joinerBehind,
   "late-for-the-ballot": lateForTheBallot,
   "late-for-the-members": lateForTheMembers,
+  "clock-beyond-the-drift": clockBeyondTheDrift,
 };
 const addedChance = 0.2;
 

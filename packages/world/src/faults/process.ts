@@ -102,6 +102,24 @@ const clocksApart: FaultKind = {
   },
 };
 
+/** Breaks the assumption about clocks. The amount is the duration of a tick, as a multiple of the right one. */
+export const wrongClock: FaultKind = {
+  name: "wrong-clock",
+  group: "process",
+  title: "the clock of a node runs up to 5 times too fast or 10 times too slow, which is more than leases allow",
+  inCornerCases: true,
+  draw: (randomness, nodes) => ({
+    microseconds: randomness.integer(200, 3000) * ms,
+    nodes: [randomness.pick(nodes)],
+    amount: randomness.pick([0.2, 0.5, 2, 10]),
+  }),
+  begin(fault, targets) {
+    // A fault is counted only if a process runs, and the checkers must hear of every wrong clock.
+    if (!struckProcesses(fault, targets).some(({ isUp }) => isUp)) return over;
+    return setPace(fault, targets, "tickMicroseconds", () => usualPace.tickMicroseconds * fault.amount);
+  },
+};
+
 /** The amount is the number of ticks. */
 const clockJump: FaultKind = {
   name: "clock-jump",
@@ -132,4 +150,12 @@ const slowNode: FaultKind = {
   begin: (fault, targets) => setPace(fault, targets, "turnMicroseconds", () => fault.amount),
 };
 
-export const processFaults: readonly FaultKind[] = [...crashes, pause, clockDrift, clocksApart, clockJump, slowNode];
+export const processFaults: readonly FaultKind[] = [
+  ...crashes,
+  pause,
+  clockDrift,
+  clocksApart,
+  wrongClock,
+  clockJump,
+  slowNode,
+];

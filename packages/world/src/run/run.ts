@@ -6,6 +6,7 @@ import { microsecondsPerSecond } from "../base/clock.ts";
 import { Course, type Stretches } from "../course.ts";
 import { drawAims, drawCast, drawDuration, drawMachines, drawSchedule } from "./draws.ts";
 import type { Fault, Part } from "../faults/fault.ts";
+import { wrongClock } from "../faults/process.ts";
 import { planStrikes } from "../faults/strikes.ts";
 import type { RunOptions } from "./options.ts";
 import type { SimulatedProtocol } from "../protocol.ts";
@@ -82,6 +83,7 @@ export function* stretchesOf<Message extends { readonly kind: string }, Entry ex
   for (const fault of cast.plannedFaults ?? []) schedule.push({ ...fault, index: schedule.length });
   const nodeAs = (part: Part): number | undefined => cast.nodeAs?.(part);
   planStrikes(schedule, { world, course, nodeAs, randomness, until: duration, only });
+  world.faults.next(wrongClock.name, () => course.waive(cast.needingClocks ?? []));
 
   world.begin();
   yield { until: duration };

@@ -25,7 +25,7 @@ import { comparedAcceptor } from "../multi/compared-acceptor.ts";
 import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
 import { accessOf, type MultiRole } from "../multi/multi.ts";
 import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
-import { drawStaleReads } from "../stores/stale-reads.ts";
+import { drawStaleReads, freshnessCheckers } from "../stores/stale-reads.ts";
 import { StatusCount } from "../stores/status-count.ts";
 import { realStoreParts } from "../stores/store-crowd.ts";
 import { storeCast } from "../stores/store-cast.ts";
@@ -140,6 +140,7 @@ function castOf(setting: Setting, parts: CheapParts): CheapCast {
     maySpare: (node) => auxiliaries.includes(node),
     failsForGood: true,
     timing: configuration.timing,
+    needingClocks: [...store.needingClocks, ...(mayBeOld ? freshnessCheckers : [])],
     progressTicks: 3000,
     watcher,
     nodeAs: (part) => watcher.nodeAs(part),

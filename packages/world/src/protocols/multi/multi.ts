@@ -42,7 +42,7 @@ import { faultPointsOf, situations } from "./situations.ts";
 import { MultiWatcher } from "./watcher.ts";
 import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
 import { realLogParts, type RoleLogParts } from "../stores/role-log.ts";
-import { drawStaleReads } from "../stores/stale-reads.ts";
+import { drawStaleReads, freshnessCheckers } from "../stores/stale-reads.ts";
 import { StatusCount } from "../stores/status-count.ts";
 import { realStoreParts, type StoreParts } from "../stores/store-crowd.ts";
 import { steadyLeader, storeCast } from "../stores/store-cast.ts";
@@ -184,6 +184,7 @@ function castOf(setting: Setting, parts: MultiParts): MultiCast {
     ...(membersChange ? {} : { leaderNodes: quorums.phase2 }),
     timing: configuration.timing,
     ...(isThrifty && { holds: ({ kind }: multi.Message) => kind === "Accept" }),
+    needingClocks: [...store.needingClocks, "clocks", ...(mayBeOld || lease !== undefined ? freshnessCheckers : [])],
     progressTicks: 3000,
     stability: steadyLeader(checkers, reached),
     ...((configuration.lease !== undefined || setting.cornerCases) && {

@@ -24,3 +24,6 @@ const slowestClock = 1.11;
 export function earlierBy(staleMs: number): number {
   return Math.ceil(staleMs * microsecondsPerMillisecond * slowestClock);
 }
+
+/** The checkers that notice an old answer to a read. Under a lease, or if reads accept a certain age, they rely on clocks. */
+export const freshnessCheckers: readonly string[] = ["reads", "linearizability", "ranges", "watches"];

@@ -78,6 +78,7 @@ export function storeCast<Message, Entry>({
     people: people + others.length,
     segmentBytes: randomness.pick([512, 4096, 65_536]),
     model: workload.model,
+    needingClocks: ["leases", "locks"],
     consumer: replicas.consumer,
     openLog: (life: Life) => openRoleLog(life, log),
     beforeDamage: (node: number) => checkers.snapshots.beforeDamage(node, replicas.survivingSnapshot(node)),
