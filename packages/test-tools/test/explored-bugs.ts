@@ -24,6 +24,7 @@ const fewest: Readonly<Record<string, number>> = {
   "delivered-out-of-order": 15,
   "delivered-twice": 12,
   "fast-quorum-too-small": 18,
+  "first-vote-read-back": 25,
   "gap-filled-blindly": 17,
   "gap-skipped": 15,
   "handed-over-without-phase-1": 8,
@@ -65,6 +66,7 @@ const fewest: Readonly<Record<string, number>> = {
 
 /** From a new cluster on, the search for these bugs takes too long for a test. So here it begins later. */
 const laterBeginnings: Readonly<Record<string, string>> = {
+  "first-vote-read-back": "two-leaders",
   "old-votes-commit": "same-value-again",
   "vote-is-no-promise": "two-leaders",
 };

@@ -12,6 +12,7 @@ const situations: readonly string[] = [
   ...["transfer-leader-done", "replace-node-done", "members-behind-at-a-change", "members-unknown", "lost-names"],
   ...["full-windows", "no-quorum", "overloads", "promise-pages", "reads-confirmed", "redirects", "repeated-requests"],
   ...["slots-finished", "snapshots-restored", "snapshots-taken", "states-compared", "torn-tails", "votes-let-go"],
+  ...["joiners-behind", "machine-migrate", "stores-full"],
 ];
 
 /** For slow and busy machines. */

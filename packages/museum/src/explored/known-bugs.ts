@@ -28,6 +28,7 @@ export const bugsFound: Readonly<Partial<Record<string, Search>>> = {
   "ballot-reused": twoLeaders,
   "delivered-out-of-order": twoSlots,
   "delivered-twice": twoLeaders,
+  "first-vote-read-back": {},
   "gap-filled-blindly": twoSlots,
   "gap-skipped": twoSlots,
   "handed-over-without-phase-1": twoLeaders,
@@ -115,6 +116,7 @@ const sameMembers = "it needs a change of members, and those of the explored clu
 const oneSlotInFlight = "it needs several slots in flight while members change, and the explored leader then has one";
 const noAdministrators =
   "it tells an administrator too early that something is done, which an exploration does not check";
+const electedTwice = "it needs a node that leads twice, and breaks no rule in seven ballots without crashes";
 const noRestarts = "it needs members that restart, and those of the explored cluster would have too many states then";
 
 /** Why an exploration cannot find the other bugs. */
@@ -146,9 +148,13 @@ const bugsLeftOut: Readonly<Partial<Record<string, string>>> = {
   ...recordOf(["classic-ballot-orders-anew", "checkpoint-behind-whatever-there-is"], oneInstance),
   ...recordOf(["auxiliary-never-idle", "snapshot-told-to-auxiliaries"], noHarm),
   ...recordOf(
-    ["snapshot-within-an-instance", "needed-part-dropped", "parts-of-two-snapshots", "trimmed-slot-always-accepted"],
+    [
+      ...["snapshot-within-an-instance", "needed-part-dropped", "parts-of-two-snapshots"],
+      ...["trimmed-slot-always-accepted", "known-taken-for-held"],
+    ],
     noSnapshots,
   ),
+  ...recordOf(["vote-of-an-earlier-ballot"], electedTwice),
   ...recordOf(["members-used-at-once", "window-beyond-alpha"], oneSlotInFlight),
   ...recordOf(["cheap-change-at-once", "removed-main-goes-on"], sameMembers),
 };
