@@ -298,6 +298,53 @@ describe("a run", () => {
   });
 });
 
+describe("a long run that waits", () => {
+  const sleeps = async (run: Run, count: number): Promise<void> => {
+    for (let left = count; left > 0; left--) await run.sleep(1000);
+  };
+
+  test("is not replayed for each sleep, whichever instance wakes it", async () => {
+    await using cluster = testCluster();
+    const [seen, attempts]: [number[], number[]] = [[], []];
+    let replays = 0;
+    const perform = async (run: Run): Promise<number> => {
+      replays += 1;
+      let sum = 0;
+      for (let round = 0; round < 100; round++) {
+        const flaky = ({ attempt }): number => (attempts.push(attempt), attempt < 3 ? fail("again") : round);
+        const [number] = await Promise.all([run.step("flaky", flaky), run.sleep(1500)]);
+        sum += (await run.changed(`change ${round}`)) ? number : NaN;
+        await run.step("note", () => seen.push(sum));
+      }
+      return sum;
+    };
+    const [one] = [1, 2, 3].map(() => cluster.workflow("loop", perform, quiet));
+    const { result } = await one.start();
+    await cluster.advance(hourMs);
+    expect([await result(), seen.length, attempts.join("")]).toEqual([4950, 100, "123".repeat(100)]);
+    expect(replays).toBeLessThan(30);
+  });
+
+  test("forgets a failure that a retry has removed", async () => {
+    await using cluster = testCluster();
+    let isBroken = true;
+    const perform = async (run: Run): Promise<string> => {
+      await sleeps(run, 20);
+      const charging = run.step("charge", () => (isBroken ? fail("down") : "paid"), { attempts: 1 });
+      await Promise.allSettled([charging, run.sleep(1000)]);
+      return charging;
+    };
+    // Only the first instance sees the failure, and only the second the end of the run.
+    const [first, second] = [1, 2].map(() => cluster.workflow("pay", perform, quiet));
+    const { id } = await first.start();
+    await cluster.advance(hourMs);
+    isBroken = false;
+    await second.retry(id);
+    await cluster.advance(hourMs);
+    expect(await first.result(id)).toBe("paid");
+  });
+});
+
 describe("changed code", () => {
   const steps =
     (names: string[], ran: string[] = []) =>

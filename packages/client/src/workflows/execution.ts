@@ -20,7 +20,7 @@ import { resultOf, Wait, type Routine } from "../base/routine.ts";
 import { Cancelled, Closed, CommandRefused } from "../errors.ts";
 import { command, pauseMs, type Link } from "../jobs/link.ts";
 import { beginAttempt, type AttemptEnd } from "./attempt.ts";
-import { Replay } from "./replay.ts";
+import type { History, Replay } from "./replay.ts";
 import { performRun } from "./run.ts";
 import type { Definition } from "./types.ts";
 import { validated } from "./values.ts";
@@ -52,21 +52,15 @@ export class Execution {
   #isAlerted = false;
   #changed = new Wait();
 
-  constructor(link: Link, definition: Definition, job: HeldJob, lost: AbortSignal, run: LoadedRun) {
+  /** @param run its journal begins at the position of the replay */
+  constructor(link: Link, definition: Definition, job: HeldJob, lost: AbortSignal, run: LoadedRun, replay: Replay) {
     this.#link = link;
     this.#definition = definition;
     this.#job = job;
     this.#lost = lost;
     this.#run = run;
     this.#revision = run.revision;
-    this.#replay = new Replay(
-      { journal: run.journal.map(decodeEntry), open: run.open },
-      {
-        errors: definition.errors,
-        soon: link.soon,
-        interrupt: () => this.#changed.end(),
-      },
-    );
+    this.#replay = replay;
   }
 
   /** The machine may have news for this run. */
@@ -81,6 +75,7 @@ export class Execution {
       this.#changed.end();
     };
     this.#lost.addEventListener("abort", stop);
+    this.#replay.onInterrupt = () => this.#changed.end();
     try {
       yield* this.#begin();
       for (;;) {
@@ -89,13 +84,21 @@ export class Execution {
       }
     } finally {
       this.#lost.removeEventListener("abort", stop);
+      this.#replay.onInterrupt = undefined;
       if (this.#attempts.size > 0)
         this.#abortAttempts(new Cancelled({ reason: "the run no longer waits for this step" }));
     }
   }
 
   *#begin(): Routine<void> {
-    const [definition, replay, { id, token, journal, open, arrivals }] = [this.#definition, this.#replay, this.#run];
+    const { journal, open, arrivals } = this.#run;
+    const history = { journal: journal.map(decodeEntry), open };
+    yield* this.#replay.position === 0 ? this.#start(history) : this.#replay.catchUp(history);
+    this.#receive(arrivals);
+  }
+
+  *#start(history: History): Routine<void> {
+    const [definition, replay, { id, token, journal, open }] = [this.#definition, this.#replay, this.#run];
     let input: unknown;
     try {
       input = validated(definition.input, decodeData(this.#run.input), `the run ${id}`);
@@ -104,8 +107,7 @@ export class Execution {
       // An earlier schema has accepted the input of a run that has steps.
       return journal.length + open.length === 0 ? replay.fail(failure) : replay.pause(messageOf(failure));
     }
-    yield* replay.catchUp(() => performRun(definition, { id, token, input }, replay));
-    this.#receive(arrivals);
+    yield* replay.catchUp(history, () => performRun(definition, { id, token, input }, replay));
   }
 
   *#goOn(): Routine<Receipt["status"]> {
@@ -146,11 +148,9 @@ export class Execution {
       return yield* this.#recover(failure);
     }
     if (receipt.status === "over") this.#tell(ending);
+    if (receipt.status === "held" || receipt.status === "waiting") this.#replay.confirm(events);
     if (receipt.status !== "held") return receipt.status;
     this.#revision += 1;
-    const stored = new Set(events);
-    const left = this.#replay.events.splice(0).filter((event) => !stored.has(event));
-    for (const event of left) this.#replay.events.push(event);
     for (const { type, key } of events) if (type === "step") this.#attempt(key);
     this.#receive(receipt.arrivals);
     return "held";

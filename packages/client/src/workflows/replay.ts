@@ -25,7 +25,7 @@ export interface Pending extends Question {
   isWaiting: boolean;
 }
 
-/** What earlier executions have stored. */
+/** What is stored of a run. The journal begins after the entries that the function has got. */
 export interface History {
   readonly journal: readonly (StepOutcome & { readonly key: string })[];
   readonly open: readonly OpenStep[];
@@ -34,8 +34,6 @@ export interface History {
 export interface ReplayHost {
   readonly errors: ErrorClasses | undefined;
   readonly soon: (run: () => void) => void;
-  /** The function has done something outside its turn. */
-  readonly interrupt: () => void;
 }
 
 const foreignAwait =
@@ -49,8 +47,11 @@ export class Replay {
   /** Set when the function gets no further outcome, with what it has thrown. */
   ending: Exclude<Ending, { readonly type: "wait" }> | undefined;
   thrown: unknown;
+  /** The number of entries of the journal that the function has got, or has caused. */
+  position = 0;
+  /** Called when the function has done something outside its turn. */
+  onInterrupt: (() => void) | undefined;
   readonly #host: ReplayHost;
-  readonly #history: History;
   /** The stored steps that the function has not asked for; for entries of the journal, without a value. */
   readonly #unasked = new Map<string, OpenStep | undefined>();
   readonly #counts = new Map<string, number>();
@@ -59,19 +60,32 @@ export class Replay {
   readonly #failures = new Map<unknown, { readonly key: string; readonly questions: number }>();
   #lastFailure: unknown;
   #questions = 0;
+  #questionsAtFailure = 0;
   #isInTurn = false;
 
-  constructor(history: History, host: ReplayHost) {
-    this.#history = history;
+  constructor(host: ReplayHost) {
     this.#host = host;
-    for (const { key } of history.journal) this.#unasked.set(key, undefined);
-    for (const step of history.open) this.#unasked.set(step.key, step);
   }
 
-  /** Starts the function, and brings it to where the last execution has left it. Pauses the run if it goes another way. */
-  *catchUp(perform: () => Promise<unknown>): Routine<void> {
-    const { journal, open } = this.#history;
-    yield* this.#turn(() => void perform().then(this.#returned, this.#threw));
+  /** Whether the journal keeps all that the function has got. A retry removes a failure that no question has followed. */
+  get isSettled(): boolean {
+    return this.ending === undefined && this.#questions > this.#questionsAtFailure;
+  }
+
+  /**
+   * Brings the function to where the last execution has left it. Pauses the run if it goes another way.
+   *
+   * @param perform starts the function, unless it is already waiting
+   */
+  *catchUp({ journal, open }: History, perform?: () => Promise<unknown>): Routine<void> {
+    this.position += journal.length;
+    for (const { key } of journal) if (!this.pending.has(key)) this.#unasked.set(key, undefined);
+    for (const step of open) {
+      const pending = this.pending.get(step.key);
+      if (pending === undefined) this.#unasked.set(step.key, step);
+      else this.#reopen(pending, step);
+    }
+    if (perform !== undefined) yield* this.#turn(() => void perform().then(this.#returned, this.#threw));
     for (const [index, entry] of journal.entries()) {
       const { key } = entry;
       if (!isChange(key)) {
@@ -100,11 +114,19 @@ export class Replay {
     const key = stepKeyOf(ask.type, name, count);
     const open = this.#unasked.get(key);
     const isNew = !this.#unasked.delete(key);
-    const begins = ask.type === "step" && (isNew || (open !== undefined && open.until === undefined));
+    const pending = { ...question, resolve, reject, failures: 0, isWaiting: !isNew || ask.type !== "step" };
     this.#counts.set(counted, count);
     this.#questions += 1;
-    this.pending.set(key, { ...question, resolve, reject, failures: open?.failures ?? 0, isWaiting: !begins });
-    if (isNew || begins) this.events.push({ ...ask, key });
+    this.pending.set(key, pending);
+    if (isNew) this.events.push({ ...ask, key });
+    else if (open !== undefined) this.#reopen(pending, open);
+  }
+
+  /** Takes the events that the machine has stored out of `events`. */
+  confirm(stored: readonly StepEvent[]): void {
+    const all = new Set(stored);
+    for (const event of this.events.splice(0)) if (!all.has(event)) this.events.push(event);
+    for (const { type } of stored) if (type === "settle" || type === "changed") this.position += 1;
   }
 
   changed(name: string): boolean {
@@ -154,10 +176,16 @@ export class Replay {
     if (this.#mayAct()) this.fail(thrown);
   };
 
+  /** A step that is open, and not in a backoff, begins again. */
+  #reopen(pending: Pending, { key, failures = 0, until }: OpenStep): void {
+    [pending.failures, pending.isWaiting] = [failures, pending.ask.type !== "step" || until !== undefined];
+    if (!pending.isWaiting) this.events.push({ type: "step", key });
+  }
+
   #mayAct(): boolean {
     if (this.ending === undefined && !this.#isInTurn) {
       this.pause(foreignAwait);
-      this.#host.interrupt();
+      this.onInterrupt?.();
     }
     return this.ending === undefined;
   }
@@ -173,6 +201,7 @@ export class Replay {
       [act, this.#lastFailure] = [() => pending.resolve(value), undefined];
     } catch (error) {
       this.#failures.set(error, { key, questions: this.#questions });
+      this.#questionsAtFailure = this.#questions;
       [act, this.#lastFailure] = [() => pending.reject(error), error];
     }
     yield* this.#turn(act);

@@ -8,7 +8,9 @@ import { command, pauseMs, rethrow, until, type Link } from "../jobs/link.ts";
 import { WorkerLoop } from "../jobs/worker-loop.ts";
 import { Execution, type HeldJob, type LoadedRun } from "./execution.ts";
 import { loadRun } from "./load.ts";
+import { Replay } from "./replay.ts";
 import type { Definition } from "./types.ts";
+import { WaitingReplays } from "./waiting-replays.ts";
 
 /** Other instances take over this long after the last word of one that has died. */
 const leaseMs = 4000;
@@ -19,11 +21,13 @@ export class WorkflowRunner {
   readonly #loop: WorkerLoop;
   /** With the ids of their runs. */
   readonly #executions = new Map<Execution, string>();
+  readonly #waiting: WaitingReplays;
   readonly #closing = new AbortController();
 
   constructor(link: Link, definition: Definition) {
     this.#link = link;
     this.#definition = definition;
+    this.#waiting = new WaitingReplays(link, definition.concurrency);
     run(this.#follow(), () => undefined, rethrow);
     this.#loop = new WorkerLoop(link, {
       queue: runQueueOf(definition.name),
@@ -38,20 +42,26 @@ export class WorkflowRunner {
   *close(deadlineMs: number): Routine<void> {
     this.#closing.abort();
     yield* this.#loop.close(deadlineMs);
+    this.#waiting.clear();
   }
 
   /** Returns why the job is not done, if it is not. */
   *#work(job: HeldJob, lost: AbortSignal): Routine<string | undefined> {
+    const [link, definition] = [this.#link, this.#definition];
     // The machine has added the job.
     const [id, input] = decodeData(job.data) as RunJob;
     // If the run is not as new as its job says, the first report finds that out, before any step begins.
     let isNew = input !== undefined;
     for (; !lost.aborted; isNew = false) {
       try {
-        const loaded = isNew ? newRun(job, id, input ?? "") : yield* this.#load(job, id, lost);
+        const replay = this.#waiting.take(tokenOf(job)) ?? new Replay({ errors: definition.errors, soon: link.soon });
+        const generation = link.generation?.();
+        const loaded = isNew ? newRun(job, id, input ?? "") : yield* this.#load(job, id, replay.position, lost);
+        if (replay.position > 0 && generation !== link.generation?.()) continue;
         if (loaded === undefined) return undefined;
-        const status = yield* this.#perform(new Execution(this.#link, this.#definition, job, lost, loaded), id);
-        if (status === "over") return undefined;
+        const status = yield* this.#perform(new Execution(link, definition, job, lost, loaded, replay), id);
+        if (status === "waiting") this.#waiting.keep(loaded.token, replay);
+        if (status === "waiting" || status === "over") return undefined;
         if (status === "lost") break;
       } catch (failure) {
         if (!(yield* this.#recover(failure, lost))) break;
@@ -69,13 +79,13 @@ export class WorkflowRunner {
     }
   }
 
-  /** Undefined if the run no longer needs this job. */
-  *#load(job: TakenJob, id: string, lost: AbortSignal): Routine<LoadedRun | undefined> {
+  /** Undefined if the run no longer needs this job. @param skipped the number of entries of the journal that it leaves out */
+  *#load(job: TakenJob, id: string, skipped: number, lost: AbortSignal): Routine<LoadedRun | undefined> {
     const [link, workflow] = [this.#link, this.#definition.name];
     const loaded = yield* loadRun(function* (from): Routine<RunPage | undefined> {
       const query = { machine: workflows, name: "read", input: { workflow, id, from } } as const;
       return (yield* until(link, query, (page) => ({ page }), lost)).page;
-    });
+    }, skipped);
     return loaded?.job === job.id ? loaded : undefined;
   }
 
@@ -111,6 +121,9 @@ export class WorkflowRunner {
 }
 
 function newRun(job: TakenJob, id: string, input: string): LoadedRun {
-  const [token = ""] = job.id.split(".");
-  return { id, token, input, revision: 0, journal: [], open: [], arrivals: [], error: undefined };
+  return { id, token: tokenOf(job), input, revision: 0, journal: [], open: [], arrivals: [], error: undefined };
+}
+
+function tokenOf({ id }: TakenJob): string {
+  return id.slice(0, id.indexOf("."));
 }

@@ -92,8 +92,11 @@ export interface RunReport extends RunName {
 }
 
 export interface Receipt {
-  /** `over`: the job is done. `lost`: the hold has ended. `stale`: the instance must load the run. The last two store nothing. */
-  readonly status: "held" | "over" | "lost" | "stale";
+  /**
+   * `waiting`: the report is stored, and the job is done until the run has news. `over`: the job is done for another reason. `lost`: the hold
+   * has ended. `stale`: the instance must load the run. The last two store nothing.
+   */
+  readonly status: "held" | "waiting" | "over" | "lost" | "stale";
   readonly arrivals: readonly Arrival[];
 }
 

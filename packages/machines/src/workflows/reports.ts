@@ -28,7 +28,8 @@ export function advance(all: Workflows, report: RunReport, context: WorkflowCont
     if (run.job === "") break;
   }
   if (run.job !== "" && ending !== undefined) giveUp(life, ending);
-  return run.job === "" ? { status: "over", arrivals: [] } : { status: "held", arrivals: arrivalsOf(run) };
+  if (run.job !== "") return { status: "held", arrivals: arrivalsOf(run) };
+  return { status: run.state === "waiting" ? "waiting" : "over", arrivals: [] };
 }
 
 /** The same for a report that a full cluster accepts, too. */
