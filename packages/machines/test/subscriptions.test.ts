@@ -66,6 +66,15 @@ test("a change that leaves the answer as it is wakes nobody", () => {
   expect([add("b"), add("a", 0), add("a")]).toEqual([[], [], [1]]);
 });
 
+test("a change runs only the queries that have read what it changes", () => {
+  const { ask, add, ran } = newTallies();
+  for (let sequence = 1; sequence <= 100; sequence++)
+    ask(`${sequence}`, ask(`${sequence}`, nothingKnown, sequence)?.id, sequence);
+  ran.mockClear();
+  expect([add("other"), add("7")]).toEqual([[], [1]]);
+  expect(ran).toHaveBeenCalledOnce();
+});
+
 test("a read whose subscriber has gone stops running", () => {
   const { ask, add, ran, setTime } = newTallies();
   ask("a", ask("a")?.id);
@@ -78,7 +87,7 @@ test("a read whose subscriber has gone stops running", () => {
 test("slow subscriptions leave most of the time to commands, and still get the last change", () => {
   const { ask, add, ran, turn, clocks } = newTallies(15);
   ask("a", ask("a")?.id);
-  add("b");
+  add("a", 0);
   ran.mockClear();
   expect([add("b"), add("a"), ran.mock.calls]).toEqual([[], [], []]);
   expect(turn().wakeInMs).toBe(45);

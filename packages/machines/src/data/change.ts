@@ -7,13 +7,16 @@ import type { ByteWriter } from "@synod/wire";
 import { ArrayDraft } from "./drafts/array.ts";
 import { MapDraft, SetDraft } from "./drafts/collections.ts";
 import type { Draft, Drafts } from "./drafts/draft.ts";
+import { EntriesDraft } from "./drafts/entries.ts";
 import { ObjectDraft } from "./drafts/object.ts";
 import { BytesDraft, DateDraft } from "./drafts/whole-values.ts";
 import { Numbering } from "./numbering.ts";
+import type { Observations } from "./observations.ts";
 import { isObject, kindOf, type Kind } from "./plain-data.ts";
 import { RecordWriter } from "./record-writer.ts";
 
 export class Change implements Drafts {
+  readonly observations: Observations | undefined;
   readonly #roots: readonly object[];
   /** The objects of the state that the call has seen, and their drafts in the same order. */
   readonly #seen = new Numbering();
@@ -23,8 +26,9 @@ export class Change implements Drafts {
   #isOpen = true;
 
   /** @param roots plain data, or the views of another change */
-  constructor(roots: readonly object[]) {
+  constructor(roots: readonly object[], observations?: Observations) {
     this.#roots = roots;
+    this.observations = observations;
   }
 
   /** The view of a root. */
@@ -66,6 +70,7 @@ export class Change implements Drafts {
     if (number >= 0) return this.#drafts[number]?.view;
     const draft = new draftClasses[kindOf(value)](value as never, this, parent, key);
     this.#seen.add(value);
+    if (this.observations !== undefined && !(draft instanceof EntriesDraft)) this.observations.contents(value);
     this.#drafts.push(draft);
     return draft.view;
   }

@@ -5,9 +5,10 @@
 import { beginRead, readCount } from "@synod/replica/internal";
 import { byteString, ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire/internal";
 import { Change } from "../data/change.ts";
+import { Observations } from "../data/observations.ts";
 import { readValue, throughBytes } from "../data/value-bytes.ts";
 import { Inspection, inspectionName } from "../inspection/inspection.ts";
-import { askedOnce, machineCallKind, readCallName, readyQuery, type CallName } from "./calls.ts";
+import { askedOnce, machineCallKind, outcomeKind, readCallName, readyQuery, type CallName } from "./calls.ts";
 import type { Clock } from "./clock.ts";
 import { callFunction } from "./functions.ts";
 import type { Machine } from "./machine.ts";
@@ -80,9 +81,11 @@ interface Shared {
   readonly id: number;
   /** Undefined if there was no room to keep it. */
   outcome: Uint8Array | undefined;
-  /** It is valid while this machine has this number of changes, and until this time. */
+  /** Undefined in the same case, or if the query has thrown. */
+  observations: Observations | undefined;
+  /** It is valid while this machine has this number of changes or the observations hold, and until this time. */
   readonly data: Machine;
-  readonly changes: number;
+  changes: number;
   readonly untilMs: number;
   usedAtMs: number;
 }
@@ -194,29 +197,34 @@ export class Queries {
   /** It has the outcome, unless the query knows that. */
   #sharedAnswer(running: Running, query: Query): Shared {
     const [{ data }, nowMs, old] = [running, this.#host.nowMs(), this.#shared.get(query.key)];
+    if (old?.data === data && old.changes !== data.changes && old.observations?.stillHold) old.changes = data.changes;
     const isValid = old?.data === data && old.changes === data.changes && nowMs < old.untilMs;
     let shared = isValid && (old.outcome !== undefined || old.id === query.known) ? old : undefined;
     if (shared === undefined) {
       this.#hasReadTime = false;
+      const observed = new Observations();
       const outcome = throughBytes(
-        (writer) => this.#run(running, query, writer),
+        (writer) => this.#run(running, query, writer, observed),
         ({ source, endOffset }) => source.slice(0, endOffset),
       );
+      // An abort does not follow from the state.
+      const observations = outcome[0] === outcomeKind.answer ? observed : undefined;
       const isSame = isValid || (old?.outcome !== undefined && byteString(old.outcome) === byteString(outcome));
       const id = isSame ? old.id : 2 + Math.floor(this.#host.random() * 2 ** 52);
       const untilMs = this.#hasReadTime ? this.#host.nowMs() + timedMs : Infinity;
       this.#dropOutcome(old);
       if (this.#sharedBytes > maxSharedBytes) for (const each of this.#shared.values()) this.#dropOutcome(each);
-      this.#shared.set(query.key, (shared = { id, outcome, data, changes: data.changes, untilMs, usedAtMs: nowMs }));
-      this.#sharedBytes += outcome.length;
+      shared = { id, outcome, observations, data, changes: data.changes, untilMs, usedAtMs: nowMs };
+      this.#shared.set(query.key, shared);
+      this.#sharedBytes += sizeOf(shared);
     }
     shared.usedAtMs = nowMs;
     this.#dueAtMs = Math.min(this.#dueAtMs, shared.untilMs);
     return shared;
   }
 
-  #run({ code, data }: Running, { name, bytes, inputAt }: Query, reply: ByteWriter): void {
-    const [start, change] = [reply.length, new Change(data.roots)];
+  #run({ code, data }: Running, { name, bytes, inputAt }: Query, reply: ByteWriter, observations?: Observations): void {
+    const [start, change] = [reply.length, new Change(data.roots, observations)];
     try {
       this.#steps.run([stepKind.query, crc32c(bytes), bytes.length], code.name, name, () => {
         if (name === readyQuery) return writeAnswer(reply, undefined);
@@ -239,7 +247,12 @@ export class Queries {
 
   /** After the next change, its subscribers get the answer even if it is the same. They notice that. */
   #dropOutcome(shared: Shared | undefined): void {
-    this.#sharedBytes -= shared?.outcome?.length ?? 0;
-    if (shared !== undefined) shared.outcome = undefined;
+    if (shared === undefined) return;
+    this.#sharedBytes -= sizeOf(shared);
+    shared.outcome = shared.observations = undefined;
   }
+}
+
+function sizeOf({ outcome, observations }: Shared): number {
+  return (outcome?.length ?? 0) + (observations?.sizeBytes ?? 0);
 }

@@ -1,4 +1,5 @@
 /** What all drafts have in common. See `Change`. */
+import type { Observations } from "../observations.ts";
 
 /** The key of a draft that was reached as a member of a set, or as a key of a map. */
 export const asMember = Symbol("member");
@@ -26,6 +27,8 @@ export abstract class Draft<Original extends object = object> {
 }
 
 export interface Drafts {
+  /** Gets all that the call reads of the originals. */
+  readonly observations: Observations | undefined;
   /** Returns a value of the state as the call must see it. An object always has the same view. */
   view(value: unknown, parent: Draft | undefined, key: unknown): unknown;
   /** Undefined for a new object, and for a view of another call. */

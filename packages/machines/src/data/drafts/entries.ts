@@ -51,6 +51,7 @@ export abstract class EntriesDraft<Original extends object> extends Draft<Origin
   }
 
   get size(): number {
+    this.drafts.observations?.contents(this.original);
     const [overlay, originalSize] = [this.#overlay, this.originalSize];
     if (overlay === undefined) return originalSize;
     return (overlay.isCleared ? 0 : originalSize - (overlay.removed?.size ?? 0)) + (overlay.added?.size ?? 0);
@@ -67,7 +68,7 @@ export abstract class EntriesDraft<Original extends object> extends Draft<Origin
       if (overlay.added?.has(key) === true) return overlay.added.get(key);
       if (overlay.hides(key)) return undefined;
     }
-    const value = this.originalValue(this.#originalKey(key));
+    const value = this.originalValue(this.#observedKey(key));
     return isObject(value) ? this.drafts.view(value, this, key) : value;
   }
 
@@ -93,6 +94,7 @@ export abstract class EntriesDraft<Original extends object> extends Draft<Origin
   }
 
   *iterate(part: "keys" | "values" | "entries"): Generator<unknown, undefined> {
+    this.drafts.observations?.contents(this.original);
     for (const entry of this.#overlay?.removed === undefined ? this.originalEntries() : this.#kept(this.#overlay)) {
       const overlay = this.#overlay;
       if (overlay?.isCleared === true) break;
@@ -176,7 +178,13 @@ export abstract class EntriesDraft<Original extends object> extends Draft<Origin
   }
 
   #isKept(key: unknown): boolean {
-    return this.#overlay?.hides(key) !== true && this.originalHas(this.#originalKey(key));
+    return this.#overlay?.hides(key) !== true && this.originalHas(this.#observedKey(key));
+  }
+
+  #observedKey(key: unknown): unknown {
+    const originalKey = this.#originalKey(key);
+    this.drafts.observations?.entry(this.original, originalKey);
+    return originalKey;
   }
 
   #originalKey(key: unknown): unknown {

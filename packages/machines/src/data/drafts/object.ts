@@ -41,6 +41,7 @@ export class ObjectDraft extends EntriesDraft<Record<string, unknown>> implement
   }
 
   ownKeys(): string[] {
+    this.drafts.observations?.contents(this.original);
     if (this.hasSameKeys) return Object.keys(this.original);
     // An object lists its integer keys first.
     return Object.keys(Object.fromEntries(Array.from(this.iterate("keys"), (key) => [key, 0])));
