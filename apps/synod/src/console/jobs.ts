@@ -1,22 +1,34 @@
 /** The views of the jobs of a queue. */
 import type { JobRow, Views } from "@synod/cli/console-api";
 import type { JobState, Queue } from "@synod/client";
-import { pageRows, type Asked } from "./request.ts";
+import { infoOf, jobPages } from "@synod/client/internal";
+import { queues } from "@synod/machines/internal";
+import { BadRequest, pageRows, type Asked } from "./request.ts";
+import type { Source } from "./source.ts";
 import { showLine, showWhole } from "./values.ts";
 
-/** A page begins at a position in the queue. */
-export async function jobsView(queue: Queue<unknown>, asked: Asked): Promise<Views["jobs"]> {
-  const from = asked.whole("from") ?? 0;
-  const counts = await queue.counts(asked.options);
-  // `list` refuses other states.
-  const state = asked.text("state") as JobState;
+/** A page begins at the stage and place of a job, so it reads none of those before it. */
+export async function jobsView(cluster: Source["cluster"], asked: Asked): Promise<Views["jobs"]> {
+  // `jobPages` refuses other states.
+  const range = { queue: asked.text("queue"), state: asked.text("state") as JobState, from: startOf(asked) };
+  const counts = await cluster.queue(range.queue).counts(asked.options);
   const rows: JobRow[] = [];
-  let position = 0;
-  for await (const job of queue.list({ ...asked.options, state })) {
-    if (rows.length === pageRows) return { rows, counts, next: String(position) };
-    if (position++ >= from) rows.push({ ...job, data: showLine(job.data) });
+  for await (const jobs of jobPages(cluster.clientOf(queues), range, asked.options)) {
+    for (const job of jobs) {
+      if (rows.length === pageRows) return { rows, counts, next: `${job.stage}.${job.place}` };
+      const info = infoOf(job, range.state);
+      rows.push({ ...info, data: showLine(info.data) });
+    }
   }
   return { rows, counts };
+}
+
+function startOf(asked: Asked): { readonly stage: string; readonly place: number } | undefined {
+  const from = asked.optional("from");
+  if (from === undefined) return undefined;
+  const [, stage, place] = /^([a-z]+)\.(-?\d{1,16})$/.exec(from) ?? [];
+  if (stage === undefined) throw new BadRequest("from: expected the next of an earlier page");
+  return { stage, place: Number(place) };
 }
 
 export async function jobView(queue: Queue<unknown>, asked: Asked): Promise<Views["job"]> {

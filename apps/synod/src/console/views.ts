@@ -23,7 +23,7 @@ export function viewsOf(source: Source): { readonly [View in keyof Views]: (aske
     }),
     state: (asked) => stateView(inspector, asked),
     queues: async ({ options }) => ({ queues: await inspector.queues(options) }),
-    jobs: (asked) => jobsView(cluster.queue(asked.text("queue")), asked),
+    jobs: (asked) => jobsView(cluster, asked),
     job: (asked) => jobView(cluster.queue(asked.text("queue")), asked),
     workflows: async ({ options }) => ({ workflows: await inspector.workflows(options) }),
     runs: (asked) => runsView(cluster.workflow(asked.text("workflow")), asked),

@@ -2,7 +2,7 @@
 import { decodeData, defaultJobSettings, isFinalError, newJob } from "@synod/machines/internal";
 import type { AddedJob, JobOptions, NewJobOptions } from "@synod/machines/internal";
 import { outputOf, requireJobSettings, requireText, requireWhole } from "@synod/machines/internal";
-import type { JobPage, ListedJob, JobPageRequest } from "@synod/machines/internal";
+import type { ListedJob } from "@synod/machines/internal";
 import type { JobSettings, queues, StandardSchema, TakenJob } from "@synod/machines/internal";
 import { randomUUID } from "node:crypto";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
@@ -12,6 +12,7 @@ import { requireWanted } from "../base/shared-call.ts";
 import { promiseOf } from "../base/routine.ts";
 import type { ClientOf } from "../machines/types.ts";
 import { closeDeadlineOf, reporterOf, requireDone, requireFunction, textOf, type CloseOptions } from "./handlers.ts";
+import { jobPages } from "./job-pages.ts";
 import type { Link } from "./link.ts";
 import { WorkerLoop } from "./worker-loop.ts";
 
@@ -89,12 +90,6 @@ const jobOptions: Known<JobOptions> = { delayMs: true, attempts: true, backoffMs
 const queueOptions: Known<QueueOptions> = { schema: true, ...jobOptions, maxJobs: true, maxBytes: true };
 const addOptions: Known<AddOptions> = { id: true, key: true, ...jobOptions, deadlineMs: true, signal: true };
 const listOptions: Known<JobListOptions> = { state: true, ...queryOptions };
-const stagesOf: Readonly<Record<JobState, readonly JobPageRequest["stage"][]>> = {
-  waiting: ["waiting", "blocked"],
-  delayed: ["delayed"],
-  active: ["active"],
-  dead: ["dead"],
-};
 const workOptions: Known<WorkOptions> = { concurrency: true, visibilityTimeoutMs: true, onError: true };
 
 /** @typeParam Data what handlers get. @typeParam Input what `add` takes; it differs only if the schema transforms it. */
@@ -228,24 +223,12 @@ export class Queue<Data, Input = Data> {
 
   async *#list(given: JobListOptions, signal: AbortSignal): AsyncGenerator<JobInfo<Input>, void> {
     requireKnown("list", given, listOptions);
-    if (!Object.hasOwn(stagesOf, given?.state)) {
-      throw new TypeError(`state: expected waiting, delayed, active or dead, got ${String(given?.state)}`);
-    }
-    const { state, ...reading } = given;
-    for (const stage of stagesOf[state]) {
-      // A job that the caller retries may fail again, and would then be listed again and again.
-      let left = Infinity;
-      let from: number | undefined;
-      do {
-        const page: JobPage = await this.#client.page({ queue: this.name, stage, from }, { ...reading, signal });
-        if (from === undefined) left = page.total;
-        for (const job of page.jobs.slice(0, left)) {
-          requireWanted(signal);
-          yield infoOf(job, state);
-        }
-        left -= page.jobs.length;
-        from = page.next;
-      } while (from !== undefined && left > 0);
+    const { state, ...reading } = given ?? {};
+    for await (const jobs of jobPages(this.#client, { queue: this.name, state }, { ...reading, signal })) {
+      for (const job of jobs) {
+        requireWanted(signal);
+        yield infoOf(job, state);
+      }
     }
   }
 
@@ -257,7 +240,7 @@ export class Queue<Data, Input = Data> {
   }
 }
 
-function infoOf<Input>({ id, data, key, attempt, error }: ListedJob, state: JobState): JobInfo<Input> {
+export function infoOf<Input>({ id, data, key, attempt, error }: ListedJob, state: JobState): JobInfo<Input> {
   // `add` has stored data of this type.
   const input = decodeData(data) as Input;
   return { id, state, data: input, key, attempts: attempt, error: state === "dead" ? error : undefined };

@@ -5,14 +5,14 @@ import type { Line } from "./line.ts";
 import { firstOf, newQueue, runQueueOf, sizeOf } from "./queue-state.ts";
 import type { Queues, Stage, StoredJob, StoredQueue } from "./queue-state.ts";
 
-export interface ListedJob extends Readonly<Pick<StoredJob, "id" | "data" | "stage" | "attempt" | "error">> {
+export interface ListedJob extends Readonly<Pick<StoredJob, "id" | "data" | "stage" | "place" | "attempt" | "error">> {
   readonly key: string | undefined;
 }
 
 export interface JobPageRequest {
   readonly queue: string;
   readonly stage: Exclude<Stage, "completed">;
-  /** The `next` of the page before; undefined for the first one. */
+  /** The `next` of the page before, or the `place` of a job; undefined for the first one. */
   readonly from?: number | undefined;
 }
 
@@ -34,8 +34,8 @@ export interface QueueSummary extends Counts {
 
 type Placed = readonly [place: number, job: StoredJob | undefined];
 
-export function listed({ id, data, stage, attempt, error, turn }: StoredJob): ListedJob {
-  return { id, data, stage, attempt, error, key: turn?.key };
+export function listed({ id, data, stage, place, attempt, error, turn }: StoredJob): ListedJob {
+  return { id, data, stage, place, attempt, error, key: turn?.key };
 }
 
 export function countsOf({ counts: { blocked, waiting, delayed, active, dead } }: StoredQueue): Counts {
