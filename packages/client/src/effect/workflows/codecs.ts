@@ -15,9 +15,10 @@ interface JsonCodec<Value> {
 function codecOf<Value>(schema: Schema.Top): JsonCodec<Value> {
   // The types of WorkflowEngine make its callers provide the services of their schemas.
   const json = Schema.toCodecJson(schema) as unknown as Schema.Codec<Value, unknown>;
+  const [encode, decode] = [Schema.encodeEffect(json), Schema.decodeEffect(json)];
   return {
-    encode: (value) => Effect.orDie(Schema.encodeEffect(json)(value)),
-    decode: (stored) => Effect.orDie(Schema.decodeEffect(json)(stored)),
+    encode: (value) => Effect.orDie(encode(value)),
+    decode: (stored) => Effect.orDie(decode(stored)),
   };
 }
 
@@ -25,10 +26,17 @@ function codecOf<Value>(schema: Schema.Top): JsonCodec<Value> {
 export const activityExit = codecOf<AnyExit>(Schema.Exit(Schema.Unknown, Schema.Unknown, Schema.Defect()));
 export const deferredExit = codecOf<AnyExit>(Schema.Exit(Schema.Unknown, Schema.Unknown, Schema.Unknown));
 
-export function payloadOf(workflow: Workflow.Any): JsonCodec<object> {
-  return codecOf(workflow.payloadSchema);
-}
+export const payloadOf = onceEach((workflow) => codecOf<object>(workflow.payloadSchema));
+export const exitOf = onceEach((workflow) =>
+  codecOf<AnyExit>(Schema.Exit(workflow.successSchema, workflow.errorSchema, Schema.Defect())),
+);
 
-export function exitOf(workflow: Workflow.Any): JsonCodec<AnyExit> {
-  return codecOf(Schema.Exit(workflow.successSchema, workflow.errorSchema, Schema.Defect()));
+/** To derive a codec takes many times as long as to use it. */
+function onceEach<Codec>(derive: (workflow: Workflow.Any) => Codec): (workflow: Workflow.Any) => Codec {
+  const known = new WeakMap<Workflow.Any, Codec>();
+  return (workflow) => {
+    const codec = known.get(workflow) ?? derive(workflow);
+    known.set(workflow, codec);
+    return codec;
+  };
 }
