@@ -7,7 +7,7 @@
  * The item of a container has only its kind. So nothing is recursive, and the remaining stack of a thread never decides
  * whether a value can be read.
  */
-import { writeText } from "@synod/replica/internal";
+import { shortLength, writeText } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { ownBytes } from "./memory.ts";
 import { Numbering } from "./numbering.ts";
@@ -79,12 +79,13 @@ export class ItemWriter {
 
 export function writePrimitive(writer: ByteWriter, value: unknown): void {
   if (typeof value === "string") {
+    const at = writer.reserve(5);
     // UTF-8 has no code for half a surrogate pair, but JSON has.
-    const isWellFormed = value.isWellFormed();
-    writer.u8(isWellFormed ? tag.text : tag.illFormedText);
-    const at = writer.reserve(4);
-    writeText(writer, isWellFormed ? value : JSON.stringify(value));
-    writer.setU32(at, writer.length - at - 4);
+    const isWritten = writer.ascii(value, shortLength);
+    const isWellFormed = isWritten || value.isWellFormed();
+    if (!isWritten) writeText(writer, isWellFormed ? value : JSON.stringify(value));
+    writer.memory[at] = isWellFormed ? tag.text : tag.illFormedText;
+    writer.setU32(at + 1, writer.length - at - 5);
   } else if (typeof value === "number" && Object.is(value, value >>> 0)) {
     writer.u8(tag.whole);
     writer.u32(value);

@@ -5,7 +5,8 @@ import type { Line } from "./line.ts";
 import { firstOf, newQueue, runQueueOf, sizeOf } from "./queue-state.ts";
 import type { Queues, Stage, StoredJob, StoredQueue } from "./queue-state.ts";
 
-export interface ListedJob extends Readonly<Pick<StoredJob, "id" | "data" | "stage" | "place" | "attempt" | "error">> {
+export interface ListedJob extends Readonly<Pick<StoredJob, "id" | "data" | "stage" | "place" | "attempt">> {
+  readonly error: string;
   readonly key: string | undefined;
 }
 
@@ -34,7 +35,7 @@ export interface QueueSummary extends Counts {
 
 type Placed = readonly [place: number, job: StoredJob | undefined];
 
-export function listed({ id, data, stage, place, attempt, error, turn }: StoredJob): ListedJob {
+export function listed({ id, data, stage, place, attempt, error = "", turn }: StoredJob): ListedJob {
   return { id, data, stage, place, attempt, error, key: turn?.key };
 }
 

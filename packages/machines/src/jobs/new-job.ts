@@ -36,21 +36,29 @@ export interface JobSettings {
   readonly maxBytes: number;
 }
 
-export interface NewJob extends JobSettings {
+/** A setting is missing if it is the usual one. */
+export interface NewJob extends Partial<JobSettings> {
   readonly queue: string;
   readonly id: string;
   readonly key?: string | undefined;
   readonly data: string;
 }
 
-export const defaultJobSettings: JobSettings = {
+/** Most jobs have these, so they are neither sent nor stored. They belong to the version of the queues. */
+export const usualJobSettings: JobSettings = {
   delayMs: 0,
   attempts: 5,
   backoffMs: 1000,
-  keepIdMs: 600_000,
+  keepIdMs: 0,
   maxJobs: 1_000_000,
   maxBytes: jobLimits.sizeBytes / 2,
 };
+
+/** `keepIdMs` applies only to an id that the caller gives. */
+export const defaultJobSettings: JobSettings = { ...usualJobSettings, keepIdMs: 600_000 };
+
+const settingNames = ["delayMs", "attempts", "backoffMs", "keepIdMs", "maxJobs", "maxBytes"] as const;
+const optionNames: ReadonlySet<string> = new Set(["id", "key", "delayMs", "attempts", "backoffMs", "keepIdMs"]);
 
 /** @throws TypeError for an unknown option, or data that is not plain; RangeError if it is too large */
 export function newJob(
@@ -60,14 +68,17 @@ export function newJob(
   newId: () => string,
   defaults = defaultJobSettings,
 ): NewJob {
-  const { id = newId(), key, delayMs = defaults.delayMs, attempts = defaults.attempts, ...rest } = options;
-  const {
-    backoffMs = defaults.backoffMs,
-    keepIdMs = options.id === undefined ? 0 : defaults.keepIdMs,
-    ...unknown
-  } = rest;
-  for (const name in unknown) {
-    throw new TypeError(`add: there is no option ${name}; expected id, key, delayMs, attempts, backoffMs or keepIdMs`);
+  for (const name in options) {
+    if (!optionNames.has(name))
+      throw new TypeError(
+        `add: there is no option ${name}; expected id, key, delayMs, attempts, backoffMs or keepIdMs`,
+      );
   }
-  return { ...defaults, queue, id, key, data: encodeData(data), delayMs, attempts, backoffMs, keepIdMs };
+  const { id = newId(), key, delayMs = defaults.delayMs, attempts = defaults.attempts } = options;
+  const { backoffMs = defaults.backoffMs, keepIdMs = options.id === undefined ? 0 : defaults.keepIdMs } = options;
+  const settings = { delayMs, attempts, backoffMs, keepIdMs, maxJobs: defaults.maxJobs, maxBytes: defaults.maxBytes };
+  const job: { -readonly [Name in keyof NewJob]: NewJob[Name] } = { queue, id, data: encodeData(data) };
+  if (key !== undefined) job.key = key;
+  for (const name of settingNames) if (settings[name] !== usualJobSettings[name]) job[name] = settings[name];
+  return job;
 }

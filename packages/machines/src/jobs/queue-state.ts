@@ -12,6 +12,7 @@
 import { setTimerOf, type CommandContext } from "../defined/definition.ts";
 import { jobLimits } from "./limits.ts";
 import { append, newLine, prepend, removeAt, type Line } from "./line.ts";
+import { usualJobSettings as usual } from "./new-job.ts";
 import { afterLoss, isGuilty, type Isolation, type Suspicion } from "./suspicion.ts";
 
 export type Stage = "blocked" | "delayed" | "waiting" | "active" | "dead" | "completed";
@@ -20,9 +21,10 @@ export interface StoredJob {
   readonly id: string;
   /** Replicas never decode it. It is a string, because a command would get a copy of bytes. */
   data: string;
-  readonly attempts: number;
-  readonly backoffMs: number;
-  readonly keepIdMs: number;
+  /** Each is missing if it is the usual one. Versions before 4 stored all. */
+  attempts?: number;
+  backoffMs?: number;
+  keepIdMs?: number;
   /** The number of attempts that have failed, and the one that is active. */
   attempt: number;
   stage: Stage;
@@ -32,8 +34,8 @@ export interface StoredJob {
   waitsSince?: number;
   /** Set while it is delayed or completed. */
   timer?: number;
-  /** Why its last attempt has failed, if it is dead; otherwise empty. */
-  error: string;
+  /** Why its last attempt has failed, if it is dead; otherwise empty or missing. */
+  error?: string;
   /** Only for a job with a key: its position in the line of that key, and when its delay ends. */
   turn?: { readonly key: string; position: number; readonly dueMs: number };
   /** Only for a job that was lost, and has not ended since. */
@@ -98,7 +100,7 @@ export function firstOf({ jobs }: StoredQueue, line: Line): StoredJob | undefine
   return jobs.get(line.ids.get(line.first) ?? "");
 }
 
-export function sizeOf({ id, data, error, turn }: StoredJob): number {
+export function sizeOf({ id, data, error = "", turn }: StoredJob): number {
   return id.length + data.length + error.length + (turn?.key.length ?? 0);
 }
 
@@ -117,7 +119,7 @@ export class Steps {
   }
 
   add(job: StoredJob, delayMs: number): void {
-    this.#all.byName.set(this.queue.name, this.queue);
+    if (this.queue.jobs.size === 0) this.#all.byName.set(this.queue.name, this.queue);
     this.queue.jobs.set(job.id, job);
     this.#all.jobs += 1;
     this.#grow(sizeOf(job));
@@ -142,7 +144,7 @@ export class Steps {
   /** @param together the number of jobs that its worker had */
   lose(job: StoredJob, together: number): void {
     const isCharged = isGuilty(job.suspicion, together);
-    if (isCharged && job.attempt >= job.attempts) {
+    if (isCharged && job.attempt >= (job.attempts ?? usual.attempts)) {
       return this.fail(job, "its worker died, or was blocked for visibilityTimeoutMs, while it ran only this job");
     }
     job.suspicion = afterLoss(job.suspicion, together, this.#context.now);
@@ -158,7 +160,7 @@ export class Steps {
   }
 
   complete(job: StoredJob): void {
-    const { id, keepIdMs } = job;
+    const { id, keepIdMs = usual.keepIdMs } = job;
     if (keepIdMs === 0) return this.remove(job);
     this.#leave(job);
     this.#passTurn(job);
@@ -173,7 +175,7 @@ export class Steps {
   fail(job: StoredJob, error: string, isFinal = false): void {
     this.#leave(job);
     delete job.suspicion;
-    const { attempt, attempts, backoffMs } = job;
+    const { attempt, attempts = usual.attempts, backoffMs = usual.backoffMs } = job;
     if (attempt < attempts && !isFinal) {
       const doubled = Math.min(backoffMs * 2 ** Math.min(attempt - 1, 32), Math.max(backoffMs, jobLimits.backoffMs));
       // The jitter separates jobs that failed together.
@@ -197,8 +199,8 @@ export class Steps {
   /** Gives a dead job all its attempts again, behind the other jobs of its key. */
   retry(job: StoredJob): void {
     this.#leave(job);
-    this.#grow(-job.error.length);
-    job.error = "";
+    this.#grow(-(job.error?.length ?? 0));
+    delete job.error;
     job.attempt = 0;
     this.#join(job, 0);
   }

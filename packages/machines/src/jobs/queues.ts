@@ -3,7 +3,7 @@ import { defineMachine, setTimerOf } from "../defined/definition.ts";
 import { decodeData } from "./job-data.ts";
 import { countsOf, listed, page, summaries } from "./job-lists.ts";
 import { jobLimits, QueueFull, requireText, requireWhole } from "./limits.ts";
-import type { JobSettings, NewJob } from "./new-job.ts";
+import { usualJobSettings as usual, type JobSettings, type NewJob } from "./new-job.ts";
 import { firstOf, fromVersion1, newQueue, Steps, type Lease, type QueueContext, type Queues } from "./queue-state.ts";
 import type { Stage, StoredJob, StoredQueue } from "./queue-state.ts";
 import { isolationOf, limitOf } from "./suspicion.ts";
@@ -49,7 +49,7 @@ export interface Assignment {
 
 export const queues = defineMachine(import.meta, {
   name: "synod/queues",
-  version: 3,
+  version: 4,
   migrate: (old: Queues, from) => (from === 1 ? fromVersion1(old) : old),
   initial: (): Queues => ({ byName: new Map(), jobs: 0, sizeBytes: 0 }),
   errors: { QueueFull },
@@ -102,22 +102,37 @@ export function requireJobSettings({ delayMs, attempts, backoffMs, keepIdMs, max
 
 /** Returns false for a duplicate. */
 function add(state: Queues, input: NewJob, context: QueueContext): boolean {
-  const { queue: name, id, key, data, delayMs, attempts, backoffMs, keepIdMs } = input;
+  const { queue: name, id, key, data, maxJobs = usual.maxJobs, maxBytes = usual.maxBytes } = input;
+  const {
+    delayMs = usual.delayMs,
+    attempts = usual.attempts,
+    backoffMs = usual.backoffMs,
+    keepIdMs = usual.keepIdMs,
+  } = input;
   requireText("queue", name);
   requireText("id", id);
   if (key !== undefined) requireText("key", key);
   requireText("data", data, jobLimits.dataBytes);
-  requireJobSettings(input);
+  const settings = { delayMs, attempts, backoffMs, keepIdMs, maxJobs, maxBytes };
+  requireJobSettings(settings);
   const queue = state.byName.get(name) ?? newQueue(name);
   if (queue.jobs.has(id)) return false;
-  requireRoom(state, queue, input);
-  const job: StoredJob = { id, data, attempts, backoffMs, keepIdMs, attempt: 0, stage: "waiting", place: 0, error: "" };
+  requireRoom(state, queue, input, settings);
+  const job: StoredJob = { id, data, attempt: 0, stage: "waiting", place: 0 };
+  if (attempts !== usual.attempts) job.attempts = attempts;
+  if (backoffMs !== usual.backoffMs) job.backoffMs = backoffMs;
+  if (keepIdMs !== usual.keepIdMs) job.keepIdMs = keepIdMs;
   if (key !== undefined) job.turn = { key, position: 0, dueMs: context.now + delayMs };
   new Steps(state, queue, context).add(job, delayMs);
   return true;
 }
 
-function requireRoom(state: Queues, queue: StoredQueue, { id, key = "", data, maxJobs, maxBytes }: NewJob): void {
+function requireRoom(
+  state: Queues,
+  queue: StoredQueue,
+  { id, key = "", data }: NewJob,
+  { maxJobs, maxBytes }: JobSettings,
+): void {
   const sizeBytes = id.length + key.length + data.length;
   let limit: string | undefined;
   if (queue.jobs.size >= maxJobs) limit = `it may have ${maxJobs} jobs (maxJobs)`;
@@ -234,17 +249,7 @@ function buryTimer(
   // A machine that was removed begins again with the same ids.
   let id = String(timer.id);
   while (steps.queue.jobs.has(id)) id += "+";
-  const job: StoredJob = {
-    id,
-    data,
-    attempts: 1,
-    backoffMs: 0,
-    keepIdMs: 0,
-    attempt: 1,
-    stage: "waiting",
-    place: 0,
-    error: "",
-  };
+  const job: StoredJob = { id, data, attempts: 1, attempt: 1, stage: "waiting", place: 0 };
   steps.add(job, 0);
   steps.fail(job, String(timer.error).slice(0, jobLimits.errorLength));
 }
