@@ -8,7 +8,8 @@ test("a page of jobs begins where the last has ended, whatever has become of the
   const [queue, ids] = [cluster.queue("mails"), Array.from({ length: 170 }, (_, index) => String(index))];
   // The later ones stand behind the first of their key.
   await Promise.all(ids.map((id, index) => queue.add(id, { id, key: index < 70 ? id : "69" })));
-  const page = (from: object) => jobsView(cluster, new Asked(Object.entries({ queue: "mails", state: "waiting", ...from }), {}));
+  const page = (from: object) =>
+    jobsView(cluster, new Asked(Object.entries({ queue: "mails", state: "waiting", ...from }), {}));
   let { rows, next } = await page({});
   await queue.remove("0");
   while (next !== undefined) {

@@ -5,7 +5,10 @@ import { examine } from "../doctor/examine.ts";
 import type { Problem } from "../doctor/findings.ts";
 
 export interface Source {
-  readonly cluster: Pick<RemoteCluster, "client" | "clientOf" | "inspect" | "machineClient" | "queue" | "status" | "workflow">;
+  readonly cluster: Pick<
+    RemoteCluster,
+    "client" | "clientOf" | "inspect" | "machineClient" | "queue" | "status" | "workflow"
+  >;
   readonly name: string;
   readonly mayWrite: boolean;
   /** Only nodes that run elsewhere have these. */

@@ -25,7 +25,10 @@ export async function* jobPages(
 ): AsyncGenerator<readonly ListedJob[], void> {
   const stages = Object.hasOwn(stagesOf, state) ? stagesOf[state] : undefined;
   if (stages === undefined) throw new TypeError(`state: expected waiting, delayed, active or dead, got ${state}`);
-  const passed = Math.max(0, stages.findIndex((stage) => stage === start?.stage));
+  const passed = Math.max(
+    0,
+    stages.findIndex((stage) => stage === start?.stage),
+  );
   for (const stage of stages.slice(passed)) {
     // A job that the caller retries may fail again, and would then be listed again and again.
     let left: number | undefined;
