@@ -299,10 +299,6 @@ describe("a run", () => {
 });
 
 describe("a long run that waits", () => {
-  const sleeps = async (run: Run, count: number): Promise<void> => {
-    for (let left = count; left > 0; left--) await run.sleep(1000);
-  };
-
   test("is not replayed for each sleep, whichever instance wakes it", async () => {
     await using cluster = testCluster();
     const [seen, attempts]: [number[], number[]] = [[], []];
@@ -328,20 +324,25 @@ describe("a long run that waits", () => {
   test("forgets a failure that a retry has removed", async () => {
     await using cluster = testCluster();
     let isBroken = true;
-    const perform = async (run: Run): Promise<string> => {
-      await sleeps(run, 20);
+    const blocked = Promise.withResolvers<void>();
+    const perform = async (run: Run): Promise<unknown> => {
+      if (run.id === "blocker") return run.step("block", () => blocked.promise);
+      for (let left = 20; left > 0; left--) await run.step("note", () => left);
       const charging = run.step("charge", () => (isBroken ? fail("down") : "paid"), { attempts: 1 });
       await Promise.allSettled([charging, run.sleep(1000)]);
       return charging;
     };
-    // Only the first instance sees the failure, and only the second the end of the run.
-    const [first, second] = [1, 2].map(() => cluster.workflow("pay", perform, quiet));
-    const { id } = await first.start();
-    await cluster.advance(hourMs);
+    const first = cluster.workflow("pay", perform, { concurrency: 1, ...quiet });
+    for (const id of ["order", "blocker"]) await first.start(undefined, { id });
+    await cluster.advance(0);
+    // The first instance has seen the failure, and is busy while the second one ends the run.
+    const second = cluster.workflow("pay", perform, quiet);
+    await cluster.advance(1000);
+    await second.close();
     isBroken = false;
-    await second.retry(id);
-    await cluster.advance(hourMs);
-    expect(await first.result(id)).toBe("paid");
+    blocked.resolve();
+    expect(await first.retry("order")).toBe(true);
+    expect(await first.result("order")).toBe("paid");
   });
 });
 
