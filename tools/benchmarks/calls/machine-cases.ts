@@ -160,7 +160,7 @@ export const machineCases: readonly Case[] = [
   },
   {
     title: "a sleep of 1 ms in a run with n",
-    sizes: [5, 500],
+    sizes: [2, 200],
     async library({ meter, cluster }, n, name) {
       await using workflow = cluster.workflow(name, async (run) => {
         for (let left = n; left > 0; left--) await run.sleep(1);
