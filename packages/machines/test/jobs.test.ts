@@ -1,6 +1,6 @@
 /** The rules of docs/jobs.md, for the commands that workers and instances send. */
 import { describe, expect, test } from "vitest";
-import { defaultJobSettings, type NewJob } from "../src/jobs/new-job.ts";
+import { defaultJobSettings, newJob, type NewJob } from "../src/jobs/new-job.ts";
 import { queues, type Assignment, type WorkerReport } from "../src/jobs/queues.ts";
 import type { JobPage } from "../src/jobs/job-lists.ts";
 import { schedules } from "../src/jobs/schedules.ts";
@@ -37,6 +37,20 @@ describe("a queue", () => {
     for (const id of ["a", "b", "c"]) add(id);
     work({ lease: work({ wanted: 2 }).lease, released: ["a", "b"] });
     expect(work({ wanted: 3 }).jobs).toMatchObject(["a", "b", "c"].map((id) => ({ id, data: "x", attempt: 1 })));
+  });
+
+  test("neither gets nor stores the usual settings of a job, and still applies them", () => {
+    const { command, query, work, setTime } = newQueue();
+    const job = newJob(queue, "x", { attempts: 5 }, () => "a");
+    command("add", job);
+    expect(Object.keys(job)).toEqual(["queue", "id", "data"]);
+    expect(Object(query("all")).byName.get(queue).jobs.get("a")).not.toHaveProperty("attempts");
+    const stages = [1, 2, 3, 4, 5].map((hours) => {
+      setTime(hours * hourMs);
+      work({ lease: work({ wanted: 1 }).lease, failed: [["a", "down"]] });
+      return Object(query("job", { queue, id: "a" })).stage;
+    });
+    expect(stages).toEqual(["delayed", "delayed", "delayed", "delayed", "dead"]);
   });
 
   test("leaves an active job to its worker", () => {
