@@ -180,7 +180,7 @@ test("each order is charged once, and shipped or refunded", { timeout: 600_000 }
       return [...(run?.steps ?? []), ...(run?.waitsFor ?? [])].some((step) => step.kind === kind);
     }, soon);
 
-  // Up to 3 orders a second, whatever happens to the instances.
+  // Up to 10 orders a second, whatever happens to the instances.
   let isOpen = true;
   const load = vi.waitUntil(
     async () => {
@@ -188,7 +188,7 @@ test("each order is charged once, and shipped or refunded", { timeout: 600_000 }
       await buy(end, String(orders.size));
       return !isOpen;
     },
-    { timeout: 600_000, interval: 333 },
+    { timeout: 600_000, interval: 100 },
   );
 
   /** The leader dies inside this command. Resolves with its number. */

@@ -8,8 +8,6 @@ const clients = ["native", "etcd"] as const;
 type Client = (typeof clients)[number];
 
 const deadlineMs = 10_000;
-/** The time between a client's writes, while the test waits for them and while it does something else. */
-const pauseMs = { awaited: 40, beside: 250 };
 
 export class Load {
   /** For each client, when each of its writes was acknowledged, in milliseconds since 1970. */
@@ -19,7 +17,6 @@ export class Load {
   readonly cluster: RemoteCluster;
   readonly etcd: Etcd3;
   #writing: Promise<unknown> | undefined;
-  #pauseMs = pauseMs.beside;
 
   private constructor(cluster: RemoteCluster, etcd: Etcd3) {
     this.cluster = cluster;
@@ -44,7 +41,6 @@ export class Load {
   /** Continues a paused load, and waits until each client has made this many further writes. */
   async advance(writes = 20): Promise<void> {
     const goals = clients.map((client) => [client, this.acknowledged[client].length + writes] as const);
-    this.#pauseMs = pauseMs.awaited;
     if (this.#writing === undefined) {
       const native = this.cluster.client();
       this.#writing = Promise.resolve();
@@ -57,7 +53,6 @@ export class Load {
       const what = () => `writes of ${client}; last failure: ${String(this.failures.at(-1))}`;
       await vi.waitFor(() => expect(this.acknowledged[client].length, what()).toBeGreaterThanOrEqual(goal), patiently);
     }
-    this.#pauseMs = pauseMs.beside;
   }
 
   /** Waits for the writes under way, which may have to reach their deadline. */
@@ -86,12 +81,12 @@ export class Load {
   async #write(client: Client, put: (key: string) => Promise<unknown>): Promise<void> {
     const times = this.acknowledged[client];
     while (this.#writing !== undefined) {
-      const startMs = performance.now();
+      const dueMs = performance.now() + 40;
       await put(`load/${client}/${times.length}`).then(
         () => times.push(Date.now()),
         (failure: unknown) => this.failures.push(failure),
       );
-      await vi.waitUntil(() => performance.now() >= startMs + this.#pauseMs, { ...patiently, interval: 20 });
+      await vi.waitUntil(() => performance.now() >= dueMs, { ...patiently, interval: 20 });
     }
   }
 }
