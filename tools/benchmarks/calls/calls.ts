@@ -24,9 +24,10 @@ export async function calls(): Promise<readonly string[]> {
 /** Code that runs once for each batch is compiled only after thousands of them. */
 export async function warmUp({ synod: { client, cluster }, asEtcd }: Contenders): Promise<void> {
   const queue = cluster.queue("warm-up");
-  await using _ = queue.work(() => undefined);
-  const call = () => Promise.all([client.put("warm-up", ""), asEtcd.client.put("warm-up").value(""), queue.add("")]);
-  await repeat(1, () => call().then(() => client.get("warm-up")), 15_000);
+  await using _ = queue.work(() => undefined, { concurrency: 1000 });
+  const call = () => Promise.all([client.put("warm-up", "").then(() => client.get("warm-up")), queue.add("")]);
+  await repeat(100, call, 4000);
+  await repeat(1, () => Promise.all([call(), asEtcd.client.put("warm-up").value("")]), 12_000);
 }
 
 let names = 0;

@@ -7,6 +7,7 @@ export interface Cost {
   readonly elapsed: number;
 }
 
+/** How long a load is measured. A longer one gives steadier figures. */
 const loadMs = Number(process.env["SYNOD_BENCHMARK_MS"] ?? 700);
 
 export class Meter {
