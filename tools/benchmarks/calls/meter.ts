@@ -8,7 +8,7 @@ export interface Cost {
 }
 
 /** How long a load is measured. A longer one gives steadier figures. */
-const loadMs = Number(process.env["SYNOD_BENCHMARK_MS"] ?? 700);
+const loadMs = Number(process.env["SYNOD_BENCHMARK_MS"] ?? 500);
 
 export class Meter {
   readonly #pids: readonly number[];
