@@ -139,3 +139,10 @@ test("a client that has passed is not refused because of a client with another s
   const last = store.barrier("start", { size: 2 }).catch((failure: unknown) => failure);
   expect(await answerTo(Promise.all([waiting, last]))).toEqual([0, 1]);
 });
+
+test("a group that no transaction could let pass is refused before anyone waits", async () => {
+  using store = newStore();
+  expect(await failureOf(store.barrier("start", { size: 4097 }))).toEqual(
+    new RangeError("size: expected an integer from 1 to 4096, got 4097"),
+  );
+});

@@ -23,6 +23,6 @@ export { readEncodedPage, type PageOf } from "./format/replies.ts";
 export { readerOrderOf, SortedRecords, type CompareRecords } from "./format/sorted-records.ts";
 export { readHistoryTogether, sharedStart } from "./watches/history.ts";
 export { restoredParts } from "./backup.ts";
-export type { PageQuery } from "./format/transactions.ts";
+export { maxOperations, type PageQuery } from "./format/transactions.ts";
 export { encodeIfAccounts } from "./format/if-accounts.ts";
 export { encodePlaces, readPlaces } from "./format/locks.ts";

@@ -4,6 +4,7 @@
  * clients pass. Clients that come later form the next group.
  */
 import type { KeyRecord } from "@synod/machines";
+import { maxOperations } from "@synod/store/internal";
 import { admit, afterEarlierSteps, lasting, type CallOptions } from "../base/admission.ts";
 import { showValue } from "../base/numbers.ts";
 import { encodeValue } from "../base/texts.ts";
@@ -115,11 +116,11 @@ async function numberOf(
   }
 }
 
-/** Programs in JavaScript may leave the options out. @throws RangeError */
+/** Programs in JavaScript may leave the options out. A group must fit into one transaction. @throws RangeError */
 export function requireSize(options: { readonly size: number } | undefined): void {
   const size = options?.size;
-  if (!(Number.isSafeInteger(size) && Number(size) > 0)) {
-    throw new RangeError(`size: expected an integer from 1, got ${showValue(size)}`);
+  if (!(Number.isSafeInteger(size) && Number(size) > 0 && Number(size) <= maxOperations)) {
+    throw new RangeError(`size: expected an integer from 1 to ${maxOperations}, got ${showValue(size)}`);
   }
 }
 

@@ -35,7 +35,7 @@ const rangeFlag = { keysOnly: 1, countOnly: 2, descending: 4, isContinued: 8, is
 /** The limit for transactions within transactions. More levels could exhaust the stack of a replica. */
 const maxNested = 128;
 /** The largest number of operations in a transaction, including nested ones. */
-const maxOperations = 4096;
+export const maxOperations = 4096;
 /** The longest lease that etcd grants, so that a key can be exported to it. */
 const maxTtlMs = 9_000_000_000_000;
 
