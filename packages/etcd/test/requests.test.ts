@@ -127,7 +127,8 @@ test("a lease may have a negative id", async () => {
   expect(await post("lease/leases", {})).toMatchObject({ leases: [{ ID: "-5" }] });
   expect(await post("lease/keepalive", { ID: -5 })).toMatchObject({ result: { ID: "-5", TTL: "60" } });
   expect(await relationsOf("leased", "LEASE", { lease: -5 })).toBe("EQUAL");
-  for (const lease of [-1, 0]) expect(await relationsOf("leased", "LEASE", { lease })).toBe("NOT_EQUAL LESS");
+  for (const lease of [-1, 0, 5]) expect(await relationsOf("leased", "LEASE", { lease })).toBe("NOT_EQUAL LESS");
+  expect(await relationsOf("leased", "LEASE", { lease: -6 })).toBe("NOT_EQUAL GREATER");
   await post("lease/revoke", { ID: -5 });
   expect(await post("kv/range", { key: btoa("leased") })).not.toHaveProperty("kvs");
 });

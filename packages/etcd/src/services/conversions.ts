@@ -82,7 +82,7 @@ export function transactionOf({ compare, success, failure }: TxnRequest, room = 
   const longest = Math.max(compare.length, success.length, failure.length);
   if (longest > room) throw etcdError("tooManyOps");
   return {
-    compare: compare.flatMap(comparisonsOf),
+    compare: compare.map(comparisonOf),
     success: success.map((operation) => operationOf(operation, room - longest)),
     failure: failure.map((operation) => operationOf(operation, room - longest)),
   };
@@ -101,7 +101,7 @@ function operationOf(operation: RequestOp, room: number): Operation {
 
 const relations = { EQUAL: "equal", NOT_EQUAL: "notEqual", GREATER: "greater", LESS: "less" } as const;
 
-function comparisonsOf(compare: Message<typeof Compare>): readonly Comparison[] {
+function comparisonOf(compare: Message<typeof Compare>): Comparison {
   if (compare.key.length === 0) throw etcdError("emptyKey");
   // In etcd, an unknown comparison always succeeds. Here it is refused, because the client certainly did not mean that.
   if (compare.result === "unrecognized" || compare.target === "unrecognized") throw etcdError("invalidSortOption");
@@ -109,41 +109,20 @@ function comparisonsOf(compare: Message<typeof Compare>): readonly Comparison[] 
   const range = keyRange(compare);
   switch (compare.target) {
     case "VERSION":
-      return [{ ...range, target: "version", ...numberCondition(is, compare.version) }];
+      return { ...range, target: "version", ...numberCondition(is, compare.version) };
     case "CREATE":
-      return [{ ...range, target: "createRevision", ...numberCondition(is, compare.create_revision) }];
+      return { ...range, target: "createRevision", ...numberCondition(is, compare.create_revision) };
     case "MOD":
-      return [{ ...range, target: "modRevision", ...numberCondition(is, compare.mod_revision) }];
+      return { ...range, target: "modRevision", ...numberCondition(is, compare.mod_revision) };
     case "VALUE":
-      return [{ ...range, target: "value", is, operand: compare.value }];
+      return { ...range, target: "value", is, operand: compare.value };
     case "LEASE":
-      return leaseConditions(is, compare.lease).map((condition) => ({ ...range, target: "lease", ...condition }));
+      return { ...range, target: "signedLease", is, operand: compare.lease };
   }
 }
 
-type Condition = Pick<Comparison, "is" | "operand">;
-
 /** The store takes no negative operand. Every revision and version is greater than one. */
-function numberCondition(is: Comparison["is"], operand: number): Condition {
+function numberCondition(is: Comparison["is"], operand: number): Pick<Comparison, "is" | "operand"> {
   if (operand >= 0) return { is, operand };
   return { is: is === "greater" || is === "notEqual" ? "notEqual" : "equal", operand: unreached };
-}
-
-/** The ids from this one on are negative for etcd. */
-const firstNegative = 2n ** 63n;
-
-/**
- * etcd orders lease ids with their sign, and the store without. Where the matching ids have both signs, only those from 0
- * on match, because comparisons cannot be joined by "or".
- */
-function leaseConditions(is: Comparison["is"], operand: bigint): readonly Condition[] {
-  const isNegative = operand >= firstNegative;
-  const [given, negative] = [
-    { is, operand },
-    { is: "greater", operand: firstNegative - 1n },
-  ] as const;
-  const notNegative = { is: "less", operand: firstNegative } as const;
-  if (is === "greater") return isNegative ? [notNegative] : [given, notNegative];
-  if (is === "less" && operand === 0n) return [negative];
-  return is === "less" && isNegative ? [given, negative] : [given];
 }

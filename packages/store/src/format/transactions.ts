@@ -18,7 +18,7 @@ import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { keyData, largeValueData } from "./data.ts";
 import type { Comparison, KeyRange, Operation, OrderBy, PutOperation, RangeRequest, Transaction } from "./types.ts";
 
-export const targets = ["value", "version", "createRevision", "modRevision", "lease", "lock"] as const;
+export const targets = ["value", "version", "createRevision", "modRevision", "lease", "lock", "signedLease"] as const;
 export const relations = ["equal", "notEqual", "greater", "less"] as const;
 export const orders = [
   "key",

@@ -53,11 +53,19 @@ export interface RangeReply {
   readonly count: number;
 }
 
-export type ComparisonTarget = "value" | "version" | "createRevision" | "modRevision" | "lease" | "lock";
+export type ComparisonTarget =
+  | "value"
+  | "version"
+  | "createRevision"
+  | "modRevision"
+  | "lease"
+  | "lock"
+  | "signedLease";
 
 /**
  * A comparison must be true for every key of the range. For a missing key, all revisions, the version and the lease are
  * 0, and a comparison of its value is always false. The target `lock` is equal if a holder of the lock named `key` has this token.
+ * The target `signedLease` orders the ids as etcd does: those from 2⁶³ on come before 0.
  */
 export type Comparison = KeyRange & {
   readonly target: ComparisonTarget;

@@ -26,7 +26,7 @@ class SecondStore extends Store {
 
   protected override readTransaction(call: ByteReader): Transaction {
     const transaction = super.readTransaction(call);
-    if (comparesLock(transaction)) throw refusal();
+    if (hasLaterTarget(transaction)) throw refusal();
     return transaction;
   }
 }
@@ -61,9 +61,9 @@ function refusal(): RefusalError {
   return new RefusalError(new StoreError("earlierStore").message);
 }
 
-function comparesLock({ compare, success, failure }: Transaction): boolean {
-  if (compare.some(({ target }) => target === "lock")) return true;
-  return [...success, ...failure].some((each) => each.kind === "transaction" && comparesLock(each.transaction));
+function hasLaterTarget({ compare, success, failure }: Transaction): boolean {
+  if (compare.some(({ target }) => target === "lock" || target === "signedLease")) return true;
+  return [...success, ...failure].some((each) => each.kind === "transaction" && hasLaterTarget(each.transaction));
 }
 
 function isWithinLimits({ compare, success, failure }: Transaction, depth: number): boolean {

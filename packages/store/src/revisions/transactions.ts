@@ -81,7 +81,7 @@ export class Transactions {
       if (!isRelated(is, this.#compare(entry, target, operand))) return false;
     }
     // All numbers of a missing key are 0. A comparison with a missing value is always false.
-    return !isEmpty || (target !== "value" && isRelated(is, compareNumbers(0n, BigInt(operand as bigint))));
+    return !isEmpty || (target !== "value" && isRelated(is, compareNumbers(0n, numberIn(target, operand as bigint))));
   }
 
   /** Negative when the entry has a lower value than the operand, positive when it has a higher one. */
@@ -96,8 +96,8 @@ export class Transactions {
       modRevision: stamp.modified,
       lease: numberOf(stamp.leaseLow, stamp.leaseHigh),
       value: 0,
-    }[target];
-    return compareNumbers(BigInt(held), BigInt(operand));
+    }[target === "signedLease" ? "lease" : target];
+    return compareNumbers(numberIn(target, held), numberIn(target, operand));
   }
 
   /** Throws when an operation is not possible. @throws StoreError, LimitError */
@@ -235,4 +235,8 @@ function isRelated(is: Comparison["is"], difference: number): boolean {
 
 function compareNumbers(one: bigint, other: bigint): number {
   return one < other ? -1 : one > other ? 1 : 0;
+}
+
+function numberIn(target: Comparison["target"], number: number | bigint): bigint {
+  return target === "signedLease" ? BigInt.asIntN(64, BigInt(number)) : BigInt(number);
 }
