@@ -7,7 +7,8 @@ import { keyValueModule, type MachineModule, type Plan } from "@synod/actors/int
 import { randomUUID } from "node:crypto";
 
 export function newClusterName(): string {
-  return randomUUID().replace(/-4(...)-./, "-8$1-e");
+  const random = randomUUID();
+  return `${random.slice(0, 14)}8${random.slice(15, 19)}e${random.slice(20)}`;
 }
 
 /** The format of the cluster's folders. They have the same layout, and differ in the store of the first slot. */
