@@ -5,11 +5,14 @@ import { beginCollection, collectionSchedule, shrinkAfterDeletes, shrinkHeap } f
 const mebibyte = 2 ** 20;
 
 test("a thread that allocates nothing collects its garbage", async () => {
-  const collected = Promise.withResolvers<string>();
-  const registry = new FinalizationRegistry(collected.resolve);
+  const collected = vi.fn<(name: string) => void>();
+  const registry = new FinalizationRegistry(collected);
   registry.register({}, "garbage");
-  beginCollection();
-  expect(await collected.promise).toBe("garbage");
+  // A collection that is already under way keeps new objects, so it may take another one.
+  const begin = vi.fn(beginCollection);
+  await vi.waitUntil(() => (begin(), collected.mock.calls.length > 0), { interval: 200, timeout: 60_000 });
+  // Waiting allocates a little, so V8 alone would collect in the end.
+  expect(begin.mock.calls.length).toBeLessThan(15);
   // This also keeps the registry alive.
   expect(registry.unregister(collected)).toBe(false);
 });
