@@ -15,7 +15,7 @@ import { Revisions } from "./revisions/revisions.ts";
 import type { Store } from "./store.ts";
 import { touches } from "./watches/touches.ts";
 
-/** Used by a machine without a replica, which remembers no recent commands. */
+/** Used by a machine without a replica, where no query can wait for a change. */
 const nothingRecent: Recent = { slot: 0, wait: () => undefined };
 
 export const storeMachine = "kv/1";

@@ -1,4 +1,4 @@
-/** What an acceptor of Multi-Paxos has read from its log at its start, and has written since. It is the measure of what the acceptor says. */
+/** The entries that an acceptor of Multi-Paxos has read from its log, and has written since. Checkers compare its messages with them. */
 import { noBallot, type Ballot, type Value } from "@synod/protocol/internal";
 import type * as multi from "@synod/protocol/internal/multi";
 import { sameValue } from "./values.ts";
