@@ -49,6 +49,7 @@ export type { Roots } from "./executor/machine.ts";
 export { endOfList, readClock, readItems, readReply, type Item } from "./journal/items.ts";
 export { FinalError, isFinalError } from "./jobs/final-error.ts";
 export { errorFrom } from "./defined/errors.ts";
+export * from "./workflows/failure.ts";
 export * from "./workflows/journal.ts";
 export * from "./workflows/limits.ts";
 export type { RunList, RunPage, RunSummary } from "./workflows/reads.ts";

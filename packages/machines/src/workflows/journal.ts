@@ -7,11 +7,7 @@
  *
  * Only the instance settles steps, so the journal has the order in which the function got their outcomes.
  */
-import { messageOf } from "@synod/replica/internal";
-import type { ErrorClasses } from "../defined/definition.ts";
-import { describeError } from "../defined/errors.ts";
 import { jobLimits } from "../jobs/limits.ts";
-import { encodeValue } from "./limits.ts";
 
 export type RunState = "running" | "waiting" | "paused" | "completed" | "failed" | "cancelled";
 export type StepKind = "step" | "sleep" | "signal" | "call" | "child" | "changed";
@@ -126,18 +122,4 @@ export function decodeEntry(entry: string): JournalEntry {
 /** About the bytes that a step takes in a report or an answer. */
 export function sizeOfStep(key: string, value = ""): number {
   return 3 * key.length + value.length + jobLimits.errorLength;
-}
-
-/** An error that cannot be stored is replaced by the reason for that. */
-export function failureOf(thrown: unknown, errors: ErrorClasses = {}): StepOutcome & { readonly error: string } {
-  try {
-    const text = thrown instanceof Error ? `${thrown.name}: ${thrown.message}` : messageOf(thrown);
-    const cause = thrown instanceof Error && thrown.cause instanceof Error ? `; caused by ${thrown.cause.message}` : "";
-    const value = encodeValue("an error", describeError(thrown, errors));
-    return { value, error: `${text}${cause}`.slice(0, jobLimits.errorLength) };
-  } catch (failure) {
-    return failureOf(
-      new RangeError(`an error cannot be stored: ${messageOf(failure).slice(0, jobLimits.errorLength)}`),
-    );
-  }
 }
