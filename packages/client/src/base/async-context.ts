@@ -15,3 +15,9 @@ export function withoutContext<Result>(perform: () => Result): Promise<Awaited<R
 export async function inContext<Result>(context: AsyncResource, perform: () => Result): Promise<Awaited<Result>> {
   return await context.runInAsyncScope(() => Promise.resolve().then(perform));
 }
+
+/** Aborts at once. Listeners run in the context of no caller, which is a new one, because they may call `enterWith`. */
+export function abortWithoutContext(controller: AbortController, reason: unknown): void {
+  const context = atLoad.runInAsyncScope(() => new AsyncResource("synod"));
+  context.runInAsyncScope(() => controller.abort(reason));
+}

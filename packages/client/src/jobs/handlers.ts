@@ -1,7 +1,8 @@
 /** What workers and schedules have in common: they run a handler of the user, report its errors, and close gracefully. */
-import { inspect } from "node:util";
+import { textOf } from "@synod/machines/internal";
 import { isGeneratorObject } from "node:util/types";
 import { admit } from "../base/admission.ts";
+import { withoutContext } from "../base/async-context.ts";
 import { requireKnown } from "../base/known-options.ts";
 import { visible } from "../prompt/visible.ts";
 
@@ -29,37 +30,6 @@ export function requireDone(result: unknown): void {
     throw new TypeError("the handler returned an Effect; use queueOf or scheduleOf of synod/client/effect");
 }
 
-/** Causes may form a circle. */
-const maxCauses = 4;
-
-/** Handlers may throw anything. */
-export function textOf(error: unknown): string {
-  try {
-    if (error instanceof Error) return withCauses(error, maxCauses);
-    return typeof error === "string" ? error : inspect(error);
-  } catch {
-    // Even reading it throws.
-    return "an error without a message";
-  }
-}
-
-/** `fetch` and `Effect.tryPromise` have the reason in a cause. Other objects are left out, because a request may contain a password. */
-function withCauses(error: Error, causesLeft: number): string {
-  const { name, message, cause } = error;
-  const own = `${name}: ${message === "" ? fieldsOf(error) : message}`;
-  if (cause instanceof Error && causesLeft > 0) return `${own}; caused by ${withCauses(cause, causesLeft - 1)}`;
-  return typeof cause === "string" ? `${own}; caused by ${cause}` : own;
-}
-
-/** Effect's tagged errors often have fields in place of a message. */
-function fieldsOf(error: Error): string {
-  const isPlain = (value: unknown): boolean => typeof value === "string" || typeof value === "number";
-  const fields = Object.entries(error).filter(
-    ([name, value]) => !["_tag", "name", "cause"].includes(name) && isPlain(value),
-  );
-  return fields.map(([name, value]) => `${name} ${JSON.stringify(value)}`).join(", ");
-}
-
 /**
  * Returns a function that passes errors to the user's `onError`, and never throws. Without one, or if that fails, it emits a
  * warning of the process.
@@ -68,11 +38,12 @@ export function reporterOf<About>(
   subject: string,
   onError: ((error: unknown, about?: About) => unknown) | undefined,
 ): (error: unknown, about?: About) => void {
-  const warn = (error: unknown): void => process.emitWarning(visible(`${subject}: ${textOf(error)}`), "SynodWarning");
+  const warn = (error: unknown): void =>
+    void withoutContext(() => process.emitWarning(visible(`${subject}: ${textOf(error)}`), "SynodWarning"));
   if (onError === undefined) return warn;
   requireFunction("onError", onError);
   return (error, about) =>
-    void Promise.resolve()
-      .then(() => onError(error, about))
-      .catch((failure: unknown) => warn(`${textOf(error)}; onError failed with ${textOf(failure)}`));
+    void withoutContext(() => onError(error, about)).catch((failure: unknown) =>
+      warn(`${textOf(error)}; onError failed with ${textOf(failure)}`),
+    );
 }

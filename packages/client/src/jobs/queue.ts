@@ -1,26 +1,36 @@
 /** A job queue as programs use it. */
-import { decodeData, defaultJobSettings, isFinalError, newJob } from "@synod/machines/internal";
+import {
+  decodeData,
+  defaultJobSettings,
+  isFinalError,
+  jobLimits,
+  newJob,
+  sameAsData,
+  textOf,
+} from "@synod/machines/internal";
 import type { AddedJob, JobOptions, NewJobOptions } from "@synod/machines/internal";
 import { outputOf, requireJobSettings, requireText, requireWhole } from "@synod/machines/internal";
 import type { ListedJob } from "@synod/machines/internal";
 import type { JobSettings, queues, StandardSchema, TakenJob } from "@synod/machines/internal";
 import { randomUUID } from "node:crypto";
 import type { CallOptions, QueryOptions } from "../base/admission.ts";
+import { withoutContext } from "../base/async-context.ts";
 import { queryOptions, requireKnown, type Known } from "../base/known-options.ts";
 import { leavable } from "../base/leavable.ts";
 import { requireWanted } from "../base/shared-call.ts";
 import { promiseOf } from "../base/routine.ts";
 import type { ClientOf } from "../machines/types.ts";
-import { closeDeadlineOf, reporterOf, requireDone, requireFunction, textOf, type CloseOptions } from "./handlers.ts";
+import { closeDeadlineOf, reporterOf, requireDone, requireFunction, type CloseOptions } from "./handlers.ts";
 import { jobPages } from "./job-pages.ts";
 import type { Link } from "./link.ts";
+import { encodeOutput, storeOutput } from "./schema-output.ts";
 import { WorkerLoop } from "./worker-loop.ts";
 
 export interface AddOptions extends NewJobOptions, CallOptions {}
 
 /** The limits of a queue, and the defaults for its jobs. */
 export interface QueueOptions<Data = unknown, Input = Data> extends JobOptions {
-  /** A Standard Schema. `add` checks the data with it, and handlers get its output. */
+  /** A Standard Schema. It runs once for a job, and handlers get its output, which must be plain data. */
   readonly schema?: StandardSchema<Input, Data> | undefined;
   /** `add` fails with QueueFull at this many jobs, including dead letters and kept ids; 1,000,000 by default. */
   readonly maxJobs?: number | undefined;
@@ -135,9 +145,11 @@ export class Queue<Data, Input = Data> {
       this.#defaults,
     );
     const result = this.#schema?.["~standard"].validate(data);
+    if (result === undefined) return { id: job.id, isDuplicate: !(await this.#client.add(job, call)) };
     // Only an asynchronous schema is awaited, so that jobs are stored in the order of the calls.
-    if (result !== undefined) outputOf("then" in result ? await result : result, `the queue ${this.name}`);
-    return { id: job.id, isDuplicate: !(await this.#client.add(job, call)) };
+    const checked = outputOf("then" in result ? await result : result, `the queue ${this.name}`);
+    const output = encodeOutput(this.name, job.data, checked);
+    return { id: job.id, isDuplicate: !(await this.#client.add({ ...job, output }, call)) };
   }
 
   /**
@@ -151,6 +163,7 @@ export class Queue<Data, Input = Data> {
     requireWhole("concurrency", concurrency, 1, 10_000);
     requireWhole("visibilityTimeoutMs", visibilityTimeoutMs, 100);
     const onError = reporterOf(`a worker of the queue ${this.name}`, options.onError);
+    const link = this.#link();
     const attempt = async (
       taken: TakenJob,
       lost: AbortController,
@@ -158,20 +171,24 @@ export class Queue<Data, Input = Data> {
     ): Promise<[error?: string, isFinal?: boolean]> => {
       let job: Job<Data> | undefined;
       try {
-        job = jobOf(taken, await this.#read(taken), lost);
+        const data = await this.#dataFor(taken, lost, onError);
+        // Without an error, the job would count as completed.
+        if (data === undefined) return ["its worker has lost it before the handler began"];
+        // It is the output of the schema, or else what `add` was given.
+        job = jobOf(taken, decodeData(data) as Data, lost);
         if (mayStart()) requireDone(await handler(job));
         return [];
       } catch (failure) {
         if (!lost.signal.aborted) onError(failure, job);
-        return [textOf(failure), isFinalError(failure)];
+        return [textOf(failure, jobLimits.errorLength), isFinalError(failure)];
       }
     };
-    const link = this.#link();
     const loop = new WorkerLoop(link, {
       queue: this.name,
       concurrency,
       visibilityTimeoutMs: link.leaseMs ?? visibilityTimeoutMs,
-      start: (taken, lost, ended, mayStart) => void attempt(taken, lost, mayStart).then((outcome) => ended(...outcome)),
+      start: (taken, lost, ended, mayStart) =>
+        void withoutContext(() => attempt(taken, lost, mayStart)).then((outcome) => ended(...outcome)),
       onError,
     });
     const close = async (closing?: CloseOptions): Promise<void> => promiseOf(loop.close(closeDeadlineOf(closing)));
@@ -232,11 +249,22 @@ export class Queue<Data, Input = Data> {
     }
   }
 
-  async #read({ id, data }: TakenJob): Promise<Data> {
-    const input = decodeData(data);
-    // Without a schema, handlers get what `add` was given.
-    if (this.#schema === undefined) return input as Data;
-    return outputOf(await this.#schema["~standard"].validate(input), `the job ${id}`);
+  /** What the handler gets, as it is stored. Undefined if the worker has lost the job. */
+  async #dataFor(
+    taken: TakenJob,
+    lost: AbortController,
+    onError: (error: unknown) => void,
+  ): Promise<string | undefined> {
+    const { id, data, hold } = taken;
+    if (this.#schema === undefined) return data;
+    let { output } = taken;
+    if (output === undefined) {
+      const checked = outputOf(await this.#schema["~standard"].validate(decodeData(data)), `the job ${id}`);
+      output = encodeOutput(this.name, data, checked);
+      const storing = storeOutput(this.#link(), { queue: this.name, id, hold, output }, lost.signal, onError);
+      if (!(await promiseOf(storing))) return undefined;
+    }
+    return output === sameAsData ? data : output;
   }
 }
 

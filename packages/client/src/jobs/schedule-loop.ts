@@ -1,5 +1,6 @@
 /** The logic of one instance of a schedule. All instances wait for the next run, and the machine lets one of them start it. */
 import { schedules, type ScheduleStatus } from "@synod/machines/internal";
+import { abortWithoutContext } from "../base/async-context.ts";
 import { pause } from "../base/pause.ts";
 import { answerTo, run, Wait, type Routine } from "../base/routine.ts";
 import { Closed } from "../errors.ts";
@@ -74,7 +75,7 @@ export class ScheduleLoop {
     // Each run has a signal of its own, so that listeners of its handler do not pile up.
     const stopped = new AbortController();
     const stopTicks = this.#link.time.every(50, () => {
-      if (this.#link.isClosed() || this.#halted.signal.aborted) stopped.abort(new Closed());
+      if (this.#link.isClosed() || this.#halted.signal.aborted) abortWithoutContext(stopped, new Closed());
     });
     yield* answerTo<void>((resolve) => {
       stopped.signal.addEventListener("abort", () => resolve());

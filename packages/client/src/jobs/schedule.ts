@@ -1,6 +1,7 @@
 /** A schedule as programs use it. */
 import { requireText, type schedules } from "@synod/machines/internal";
 import type { CallOptions } from "../base/admission.ts";
+import { withoutContext } from "../base/async-context.ts";
 import { requireKnown, type Known } from "../base/known-options.ts";
 import { promiseOf } from "../base/routine.ts";
 import type { ClientOf } from "../machines/types.ts";
@@ -87,7 +88,8 @@ export async function startSchedule(
     start:
       typeof handler !== "function"
         ? handler.name
-        : (at, signal, ended) => void perform(handler, { scheduledAt: new Date(at), signal }).then(ended),
+        : (at, signal, ended) =>
+            void withoutContext(() => perform(handler, { scheduledAt: new Date(at), signal })).then(ended),
     onError,
   });
   const close = async (closing?: CloseOptions): Promise<void> => promiseOf(loop.close(closeDeadlineOf(closing)));

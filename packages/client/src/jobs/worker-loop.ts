@@ -5,6 +5,7 @@
 import { jobLimits, queues, type TakenJob, type WorkerReport } from "@synod/machines/internal";
 import { pause } from "../base/pause.ts";
 import { defaultDeadlineMs } from "../base/admission.ts";
+import { abortWithoutContext } from "../base/async-context.ts";
 import { answerTo, both, run, Wait, type Routine } from "../base/routine.ts";
 import { Closed, CommandRefused, JobLost, Overloaded } from "../errors.ts";
 import { command, pauseMs, rethrow, until, type Link } from "./link.ts";
@@ -333,7 +334,7 @@ export class WorkerLoop {
   #tell({ job, lost }: Attempt, reason: string): void {
     if (lost.signal.aborted) return;
     const error = new JobLost({ queue: this.#settings.queue, id: job.id, reason });
-    lost.abort(error);
+    abortWithoutContext(lost, error);
     this.#settings.onError(error);
   }
 
@@ -345,7 +346,7 @@ export class WorkerLoop {
   }
 }
 
-function hasNotRun(failure: unknown): boolean {
+export function hasNotRun(failure: unknown): boolean {
   if (failure instanceof Overloaded) return !failure.mayTakeEffect;
   return failure instanceof CommandRefused && failure.outcome === "not-run";
 }

@@ -13,7 +13,7 @@ import { hasCallOfKind, isOfClient, utf8Bytes, utf8Text } from "@synod/replica/i
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { readValue, writeValue } from "../data/value-bytes.ts";
 import type { ErrorClasses } from "../defined/definition.ts";
-import { errorFrom } from "../defined/errors.ts";
+import { errorFrom } from "../defined/error-description.ts";
 
 export const machineCallKind = { command: 47, query: 48, removal: 49 } as const;
 export const outcomeKind = { answer: 0, error: 1 } as const;
@@ -68,7 +68,7 @@ export function readCallName(call: ByteReader): CallName {
   return { machine: call.text("machine"), version: call.u32("version"), name: utf8Text(call.text("name")) };
 }
 
-export type Outcome = { readonly answer: unknown } | { readonly error: Error };
+export type Outcome = { readonly answer: unknown } | { readonly error: unknown };
 
 /** @throws DecodeError */
 export function readOutcome(reply: ByteReader, errors: ErrorClasses = {}): Outcome {

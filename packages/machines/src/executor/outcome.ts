@@ -3,7 +3,7 @@ import { RefusalError, replyBytes } from "@synod/replica/internal";
 import type { ByteWriter } from "@synod/wire";
 import { writeValue } from "../data/value-bytes.ts";
 import type { MachineDefinition } from "../defined/definition.ts";
-import { describeError } from "../defined/errors.ts";
+import { describeError } from "../defined/error-description.ts";
 import { outcomeKind } from "./calls.ts";
 
 /** @throws TypeError if it is not plain data; RefusalError if it is too large */
@@ -14,13 +14,11 @@ export function writeAnswer(reply: ByteWriter, answer: unknown): void {
   requireRoom(reply.length - start);
 }
 
-/** @throws RefusalError if that is what was thrown, or if it is too large */
+/** @throws RefusalError if that is what was thrown */
 export function writeError(reply: ByteWriter, thrown: unknown, { errors }: Pick<MachineDefinition, "errors">): void {
   if (thrown instanceof RefusalError) throw thrown;
-  const start = reply.length;
   reply.u8(outcomeKind.error);
-  writeValue(reply, describeError(thrown, errors));
-  requireRoom(reply.length - start);
+  writeValue(reply, describeError(thrown, errors, replyBytes - 1));
 }
 
 function requireRoom(sizeBytes: number): void {

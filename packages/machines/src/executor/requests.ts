@@ -3,7 +3,9 @@ import { beginDone, EntryHeader, messageOf, RefusalError, utf8, utf8Text } from 
 import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
 import { copyOf, readValue } from "../data/value-bytes.ts";
 import { CallAborted } from "../defined/errors.ts";
+import { textOf } from "../defined/error-text.ts";
 import { encodeData } from "../jobs/job-data.ts";
+import { jobLimits } from "../jobs/limits.ts";
 import { queues, timerQueueOf } from "../jobs/queues.ts";
 import { writeReply } from "../journal/items.ts";
 import { machineCallKind, readCallName, type MachineCall } from "./calls.ts";
@@ -114,7 +116,8 @@ export class Requests {
         return this.#prepare(transaction, name, command, timerShare);
       });
     } catch (failure) {
-      const [transaction, error] = [withoutTimer(), messageOf(failure)];
+      const transaction = withoutTimer();
+      const error = textOf(failure, jobLimits.errorLength);
       const letter = { machine: name, id: String(id), data: encodeData({ command, input }, Infinity), error };
       commands.run(transaction, machines.require({ machine: queues.name, version: 0 }), "buryTimer", letter);
       commit = transaction.prepare(() => undefined);

@@ -3,6 +3,9 @@ import { byteString } from "@synod/wire/internal";
 import { readValue, throughBytes, writeValue } from "../data/value-bytes.ts";
 import { jobLimits } from "./limits.ts";
 
+/** Stands for the output of a schema that has accepted the data as they are. No value has this encoding. */
+export const sameAsData = "";
+
 /** @throws TypeError if it is not plain data; RangeError if it is too large */
 export function encodeData(data: unknown, maxBytes: number = jobLimits.dataBytes): string {
   const text = throughBytes(

@@ -42,6 +42,8 @@ export interface NewJob extends Partial<JobSettings> {
   readonly id: string;
   readonly key?: string | undefined;
   readonly data: string;
+  /** What a schema has made of the data, or `sameAsData`. Missing if no schema has checked them. */
+  readonly output?: string | undefined;
 }
 
 /** Most jobs have these, so they are neither sent nor stored. They belong to the version of the queues. */

@@ -21,6 +21,8 @@ export interface StoredJob {
   readonly id: string;
   /** Replicas never decode it. It is a string, because a command would get a copy of bytes. */
   data: string;
+  /** What a schema has made of the data, or `sameAsData`. Missing until a schema has checked them. */
+  output?: string;
   /** Each is missing if it is the usual one. Versions before 4 stored all. */
   attempts?: number;
   backoffMs?: number;
@@ -100,8 +102,8 @@ export function firstOf({ jobs }: StoredQueue, line: Line): StoredJob | undefine
   return jobs.get(line.ids.get(line.first) ?? "");
 }
 
-export function sizeOf({ id, data, error = "", turn }: StoredJob): number {
-  return id.length + data.length + error.length + (turn?.key.length ?? 0);
+export function sizeOf({ id, data, output = "", error = "", turn }: StoredJob): number {
+  return id.length + data.length + output.length + error.length + (turn?.key.length ?? 0);
 }
 
 export type QueueContext = CommandContext<"wake" | "forget" | "expire">;
@@ -159,6 +161,11 @@ export class Steps {
     job.attempt = 1;
   }
 
+  storeOutput(job: StoredJob, output: string): void {
+    this.#grow(output.length - (job.output?.length ?? 0));
+    job.output = output;
+  }
+
   complete(job: StoredJob): void {
     const { id, keepIdMs = usual.keepIdMs } = job;
     if (keepIdMs === 0) return this.remove(job);
@@ -166,6 +173,7 @@ export class Steps {
     this.#passTurn(job);
     this.#grow(id.length - sizeOf(job));
     job.data = "";
+    delete job.output;
     delete job.turn;
     delete job.suspicion;
     job.timer = this.#context.after(keepIdMs).forget({ queue: this.queue.name, id });

@@ -1,6 +1,6 @@
 /** The machine of all job queues of a cluster. */
 import { defineMachine, setTimerOf } from "../defined/definition.ts";
-import { decodeData } from "./job-data.ts";
+import { decodeData, sameAsData } from "./job-data.ts";
 import { countsOf, listed, page, summaries } from "./job-lists.ts";
 import { jobLimits, QueueFull, requireText, requireWhole } from "./limits.ts";
 import { usualJobSettings as usual, type JobSettings, type NewJob } from "./new-job.ts";
@@ -31,10 +31,15 @@ export interface WorkerReport {
   readonly wanted: number;
 }
 
-export type TakenJob = Readonly<Pick<StoredJob, "id" | "data" | "attempt">> & {
+export type TakenJob = Readonly<Pick<StoredJob, "id" | "data" | "output" | "attempt">> & {
   /** Names this taking of the job. No other has the same number, not even after a restore. */
   readonly hold: number;
 };
+
+/** What the schema of a worker has made of a job that was added without one. */
+export interface StoredOutput extends JobName, Pick<TakenJob, "hold"> {
+  readonly output: string;
+}
 
 export interface Assignment {
   /** The worker's lease had expired: it has lost all its earlier jobs, and the reported outcomes do not count. */
@@ -49,7 +54,7 @@ export interface Assignment {
 
 export const queues = defineMachine(import.meta, {
   name: "synod/queues",
-  version: 4,
+  version: 5,
   migrate: (old: Queues, from) => (from === 1 ? fromVersion1(old) : old),
   initial: (): Queues => ({ byName: new Map(), jobs: 0, sizeBytes: 0 }),
   errors: { QueueFull },
@@ -57,10 +62,8 @@ export const queues = defineMachine(import.meta, {
     add,
     work,
     /** Whether the job is still active under this hold. It is a command, so that other machines can fence their writes with it. */
-    holds(state, { queue, id, hold }: JobName & Pick<TakenJob, "hold">): boolean {
-      const job = state.byName.get(queue)?.jobs.get(id);
-      return job?.stage === "active" && job.place === hold;
-    },
+    holds,
+    storeOutput,
     acquit: (state, name: JobName, context: QueueContext) =>
       change(state, name, context, ["active"], (steps, job) => steps.acquit(job)),
     retry: (state, name: JobName, context: QueueContext) =>
@@ -102,7 +105,7 @@ export function requireJobSettings({ delayMs, attempts, backoffMs, keepIdMs, max
 
 /** Returns false for a duplicate. */
 function add(state: Queues, input: NewJob, context: QueueContext): boolean {
-  const { queue: name, id, key, data, maxJobs = usual.maxJobs, maxBytes = usual.maxBytes } = input;
+  const { queue: name, id, key, data, output, maxJobs = usual.maxJobs, maxBytes = usual.maxBytes } = input;
   const {
     delayMs = usual.delayMs,
     attempts = usual.attempts,
@@ -113,12 +116,14 @@ function add(state: Queues, input: NewJob, context: QueueContext): boolean {
   requireText("id", id);
   if (key !== undefined) requireText("key", key);
   requireText("data", data, jobLimits.dataBytes);
+  if (output !== undefined) requireOutput(output);
   const settings = { delayMs, attempts, backoffMs, keepIdMs, maxJobs, maxBytes };
   requireJobSettings(settings);
   const queue = state.byName.get(name) ?? newQueue(name);
   if (queue.jobs.has(id)) return false;
   requireRoom(state, queue, input, settings);
   const job: StoredJob = { id, data, attempt: 0, stage: "waiting", place: 0 };
+  if (output !== undefined) job.output = output;
   if (attempts !== usual.attempts) job.attempts = attempts;
   if (backoffMs !== usual.backoffMs) job.backoffMs = backoffMs;
   if (keepIdMs !== usual.keepIdMs) job.keepIdMs = keepIdMs;
@@ -127,13 +132,29 @@ function add(state: Queues, input: NewJob, context: QueueContext): boolean {
   return true;
 }
 
+function holds(state: Queues, { queue, id, hold }: JobName & Pick<TakenJob, "hold">): boolean {
+  const job = state.byName.get(queue)?.jobs.get(id);
+  return job?.stage === "active" && job.place === hold;
+}
+
+/** Returns false if the hold has ended. A full queue takes the output too, because it could otherwise never become empty. */
+function storeOutput(state: Queues, input: StoredOutput, context: QueueContext): boolean {
+  requireOutput(input.output);
+  if (!holds(state, input)) return false;
+  return change(state, input, context, ["active"], (steps, job) => steps.storeOutput(job, input.output));
+}
+
+function requireOutput(output: string): void {
+  if (output !== sameAsData) requireText("output", output, jobLimits.dataBytes);
+}
+
 function requireRoom(
   state: Queues,
   queue: StoredQueue,
-  { id, key = "", data }: NewJob,
+  { id, key = "", data, output = "" }: NewJob,
   { maxJobs, maxBytes }: JobSettings,
 ): void {
-  const sizeBytes = id.length + key.length + data.length;
+  const sizeBytes = id.length + key.length + data.length + output.length;
   let limit: string | undefined;
   if (queue.jobs.size >= maxJobs) limit = `it may have ${maxJobs} jobs (maxJobs)`;
   else if (queue.sizeBytes + sizeBytes > maxBytes) limit = `it may have ${maxBytes} bytes (maxBytes)`;
@@ -202,7 +223,7 @@ function take(steps: Steps, lease: Lease, wanted: number, nowMs: number): Pick<A
   for (let sizeBytes = 0; jobs.length < wanted && sizeBytes < jobLimits.pageBytes;) {
     const job = firstOf(steps.queue, steps.queue.waiting);
     if (job === undefined) break;
-    const { id, data, suspicion } = job;
+    const { id, data, output, suspicion } = job;
     // No job overtakes a suspect, so that some worker soon has room for it.
     if (ids.size >= Math.min(maxJobs, limitOf(suspicion ? [suspicion] : [], nowMs))) return { jobs, isLimited: true };
     const isolation = suspicion && isolationOf(suspicion, ids.size, nowMs);
@@ -213,8 +234,9 @@ function take(steps: Steps, lease: Lease, wanted: number, nowMs: number): Pick<A
     }
     steps.take(job);
     ids.add(id);
-    jobs.push({ id, data, attempt: job.attempt, hold: job.place });
-    sizeBytes += id.length + data.length;
+    const taken = { id, data, attempt: job.attempt, hold: job.place };
+    jobs.push(output === undefined ? taken : { ...taken, output });
+    sizeBytes += id.length + data.length + (output?.length ?? 0);
   }
   return { jobs, isLimited: false };
 }

@@ -77,7 +77,8 @@ export class Invariant implements Judge {
     const outcome = readOutcome(new ByteReader(reply), this.#options.machine.errors);
     if ("answer" in outcome && run.end !== undefined && "state" in run.end) this.#state = run.end.state;
     const now = run.call?.now ?? readClock(time.body);
-    this.#check({ kind: "command", name, input, ...outcome, now, version: this.#version, slot });
+    const end = "error" in outcome ? { error: asError(outcome.error) } : outcome;
+    this.#check({ kind: "command", name, input, ...end, now, version: this.#version, slot });
   }
 
   /** The executor itself reports a timer that fails. */
@@ -115,4 +116,9 @@ function show({ kind, name, input, version }: Execution): string {
   return kind === "command" || kind === "timer"
     ? `the ${kind} ${showCall(name, input)}`
     : `${name} of version ${version}`;
+}
+
+/** A command may throw anything. */
+function asError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(messageOf(thrown), { cause: thrown });
 }

@@ -182,7 +182,7 @@ function readCall(reader: ByteReader): CallName & { readonly input: unknown; rea
 
 function outcomeIn(reply: ByteReader): Outcome {
   const outcome = readOutcome(reply);
-  return "error" in outcome ? { error: outcome.error.message } : outcome;
+  return "error" in outcome ? { error: messageOf(outcome.error) } : outcome;
 }
 
 function outcomeOf(call: () => unknown): Outcome {
