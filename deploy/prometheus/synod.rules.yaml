@@ -149,7 +149,17 @@ groups:
         annotations:
           summary: Runs of a workflow have been paused for 10 minutes.
           action: >-
-            Read the error of a run. Deploy code that fits its steps, and it continues by itself; or cancel it.
+            Read the error of a run. Deploy code that fits its steps and values, and it continues by itself; or cancel it with
+            --force.
+
+      - alert: SynodRunsFailed
+        expr: max by (job, workflow) (last_over_time(synod_workflow_runs{state="failed"}[2m])) > 0
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: A workflow has failed runs.
+          action: >-
+            Read their errors, correct the cause, and retry or remove them with synod runs.
 
       - alert: SynodHeapNearlyFull
         # The minimum leaves out most garbage.

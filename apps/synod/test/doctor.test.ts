@@ -268,7 +268,7 @@ test("a node that runs without its acceptor needs a repair and no start, and lea
 });
 
 const queue = { name: "mail", waiting: 1, delayed: 0, active: 0, dead: 0, oldestWaitingMs: 599_000 };
-const counts = { running: 1, waiting: 1, paused: 0, completed: 1, failed: 1, cancelled: 1 };
+const counts = { running: 1, waiting: 1, paused: 0, completed: 1, failed: 0, cancelled: 1 };
 const machine = { name: "shop", sizeBytes: 9, calls: 9, callMs: 9, aborts: 1, abortedAgoMs: 901_000 };
 const figures = { epoch: 1, machines: [machine], queues: [queue], workflows: [{ name: "order", counts }] };
 const executor = { heapBytes: 89, heapLimitBytes: 100, runningMs: 4000, failedBegins: [], figures };
@@ -287,6 +287,10 @@ test.each<readonly [readonly string[], Partial<NodeStatus["executor"]>]>([
   [
     ["warning paused-runs"],
     { figures: { ...figures, workflows: [{ name: "order", counts: { ...counts, paused: 1 } }] } },
+  ],
+  [
+    ["warning failed-runs"],
+    { figures: { ...figures, workflows: [{ name: "order", counts: { ...counts, failed: 1 } }] } },
   ],
 ])("the report of an executor gives %j", (problems, differences) => {
   expect(found(third({ executor: { ...executor, ...differences } }))).toEqual(problems);

@@ -33,7 +33,7 @@ export interface Findings {
 export const problemKinds = [
   ...["no-quorum", "no-leader", "no-commit", "down", "no-tolerance", "stopped", "apart", "behind", "different"],
   ...["slow-disk", "damaged", "full-disk", "quota", "certificate", "backup", "releases", "unchecked"],
-  ...["heap", "migration", "stuck-call", "aborted-call", "old-job", "dead-letters", "paused-runs"],
+  ...["heap", "migration", "stuck-call", "aborted-call", "old-job", "dead-letters", "paused-runs", "failed-runs"],
 ] as const;
 
 export interface Problem {

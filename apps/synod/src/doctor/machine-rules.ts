@@ -94,7 +94,15 @@ export function* jobProblems({ status }: AnsweringNode): Generator<Problem> {
     workflows.flatMap(({ name, counts: { paused } }) =>
       paused === 0 ? [] : `${paused} of ${nameOf("workflow", name)}`,
     ),
-    "Read the error of a run. Deploy code that fits its steps, and it continues by itself; or cancel it.",
+    "Read the error of a run. Deploy code that fits its steps and values, and it continues by itself; or cancel it with --force.",
+  );
+  yield* problemOf(
+    "failed-runs",
+    "runs have failed",
+    workflows.flatMap(({ name, counts: { failed } }) =>
+      failed === 0 ? [] : `${failed} of ${nameOf("workflow", name)}`,
+    ),
+    "Read their errors, correct the cause, and retry or remove them with synod runs.",
   );
 }
 

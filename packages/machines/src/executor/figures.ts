@@ -48,7 +48,7 @@ export function figuresOf(
     ),
     workflows: bounded(
       Array.from(ofWorkflows?.values() ?? [], ({ name, counts }) => ({ name, counts })),
-      ({ counts }) => counts.paused > 0,
+      ({ counts }) => counts.paused > 0 || counts.failed > 0,
       addWorkflows,
     ),
   };
