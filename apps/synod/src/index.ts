@@ -29,7 +29,7 @@ export type { Job, JobCounts, JobOptions, DeadLetter, Schedule, ScheduledRun, Sc
 
 // Workflows
 export type { Run, RunState, RunStatus, RunSummary, SignalSchemas, StartedRun, StartOptions } from "@synod/client";
-export type { ScheduleHandler, StepAttempt, StepKind, StepOptions, StepStatus } from "@synod/client";
+export type { CancelOptions, ScheduleHandler, StepAttempt, StepKind, StepOptions, StepStatus } from "@synod/client";
 export type { RunListOptions, Workflow, WorkflowOf, WorkflowOptions } from "@synod/client";
 export { RunCancelled, RunNotFound, StepTimeout } from "@synod/client";
 

@@ -82,4 +82,4 @@ export { RunCancelled, RunNotFound, StepTimeout } from "@synod/machines";
 export type { Inspector, LockClient, LockSummary, StateOptions } from "./inspection/inspector.ts";
 export type { MachineSummary, QueueSummary, ScheduleSummary, WorkflowSummary } from "@synod/machines/internal";
 export type { StateEntry, StateKey, StatePage, ValueKind, ValueSummary } from "@synod/machines/internal";
-export type { RunListOptions } from "./workflows/workflow.ts";
+export type { CancelOptions, RunListOptions } from "./workflows/workflow.ts";

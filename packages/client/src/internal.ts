@@ -23,6 +23,7 @@ export { nearest } from "./base/nearest.ts";
 export { MachineClients } from "./machines/machine-clients.ts";
 export { requireKnown, warnOfMisspelled, type Known } from "./base/known-options.ts";
 export { JobClients } from "./jobs/job-clients.ts";
+export { WorkflowRunner } from "./workflows/runner.ts";
 export { jobPages } from "./jobs/job-pages.ts";
 export { infoOf } from "./jobs/queue.ts";
 export { witnessesOf } from "./prompt/witness-nodes.ts";

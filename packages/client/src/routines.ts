@@ -13,4 +13,3 @@ export { pause } from "./base/pause.ts";
 export { command, until, type Link } from "./jobs/link.ts";
 export { ScheduleLoop } from "./jobs/schedule-loop.ts";
 export { WorkerLoop } from "./jobs/worker-loop.ts";
-export { WorkflowRunner } from "./workflows/runner.ts";

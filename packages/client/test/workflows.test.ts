@@ -209,7 +209,7 @@ describe("a run", () => {
     const old = define(() => late.promise);
     const { result } = await old.start();
     await cluster.advance(0);
-    await old.close();
+    await old.close({ deadlineMs: 0 });
     late.resolve("old");
     define(() => "new");
     expect([await result(), ran]).toEqual(["new", ["first"]]);
@@ -288,7 +288,6 @@ describe("a run", () => {
     });
     const remote = cluster.workflow<typeof flow>("flow");
     await expect(flow.start(1 as never)).rejects.toThrow(InvalidInput);
-    await expect((await remote.start(1 as never)).result()).rejects.toThrow(InvalidInput);
     const { id, result } = await remote.start("abc");
     await expect(flow.signal(id, "more", "1" as never)).rejects.toThrow(InvalidInput);
     await expect(flow.signal(id, "less" as "more", 1)).rejects.toThrow("there is no signal less");
@@ -380,7 +379,7 @@ describe("changed code", () => {
     const old = cluster.workflow("flow", (run) => run.step("old", forever));
     await old.start(undefined, { id: "begun" });
     await cluster.advance(0);
-    await old.close();
+    await old.close({ deadlineMs: 0 });
     const flow = cluster.workflow("flow", async (run) => {
       const name = (await run.changed("provider")) ? "new" : "old";
       await run.step(name, () => undefined);
@@ -469,7 +468,7 @@ describe("an instance that dies", () => {
         { type: "settle", key, outcome: { value: "" } },
       ] as const;
       const report = { workflow: "flow", id: "a", job: job?.id ?? "", hold: job?.hold ?? 0, revision, events };
-      return (await cluster.clientOf(workflows).advance({ ...report, ending: undefined })).status;
+      return (await cluster.clientOf(workflows).advance({ ...report, ending: undefined, code: "test" })).status;
     };
   }
 

@@ -8,6 +8,7 @@ import type { Connection } from "../session/connection.ts";
 import { WorkflowRunner } from "../workflows/runner.ts";
 import type { Definition, WorkflowOptions } from "../workflows/types.ts";
 import { definitionOf, Workflow, type WorkflowOf } from "../workflows/workflow.ts";
+import { closeDeadlineOf } from "./handlers.ts";
 import type { Link } from "./link.ts";
 import { Queue, type QueueOptions } from "./queue.ts";
 import { startSchedule, type Schedule, type ScheduleHandler, type ScheduleOptions } from "./schedule.ts";
@@ -17,20 +18,20 @@ export interface JobConnection extends Pick<Connection, "time" | "generation" | 
   readonly session: { stayAtLeader(): Link["session"] };
 }
 
-/** A cluster that closes waits this long for its runs to be handed over. Otherwise their leases expire. */
+/** After their last steps, a cluster that closes waits this long for its runs to be handed over. Otherwise their leases expire. */
 const handOverMs = 1000;
 
 export class JobClients {
   readonly #machines: MachineClients;
   readonly #connect: () => JobConnection;
-  readonly #overrides: Partial<Pick<Link, "leaseMs" | "soon">>;
+  readonly #overrides: Partial<Pick<Link, "leaseMs" | "abortMs" | "soon">>;
   readonly #runners = new Set<WorkflowRunner>();
   #link: Link | undefined;
 
   constructor(
     machines: MachineClients,
     connect: () => JobConnection,
-    overrides: Partial<Pick<Link, "leaseMs" | "soon">> = {},
+    overrides: Partial<Pick<Link, "leaseMs" | "abortMs" | "soon">> = {},
   ) {
     this.#machines = machines;
     this.#connect = connect;
@@ -52,8 +53,17 @@ export class JobClients {
   handOver(): Promise<void> | undefined {
     if (this.#runners.size === 0) return undefined;
     const over = new AbortController();
-    const closed = Promise.all([...this.#runners].map((runner) => this.#close(runner)));
-    return Promise.race([closed, passed(handOverMs, this.#linked().time, over.signal)]).then(() => over.abort());
+    const runners = [...this.#runners];
+    const closed = Promise.all(runners.map((runner) => this.#close(runner, closeDeadlineOf(undefined))));
+    return Promise.race([closed, this.#idle(runners, over.signal)]).then(() => over.abort());
+  }
+
+  /** Resolves when the runners have had no attempts for a whole `handOverMs`. */
+  async #idle(runners: readonly WorkflowRunner[], signal: AbortSignal): Promise<void> {
+    for (let wasBusy = true; wasBusy && !signal.aborted;) {
+      wasBusy = runners.some(({ hasAttempts }) => hasAttempts);
+      await passed(handOverMs, this.#linked().time, signal);
+    }
   }
 
   #workflow(name: string, ...rest: [] | [perform: Definition["perform"], options?: WorkflowOptions]): Workflow {
@@ -63,11 +73,11 @@ export class JobClients {
     const definition = definitionOf(name, ...rest);
     const runner = new WorkflowRunner(this.#linked(), definition);
     this.#runners.add(runner);
-    return new Workflow(client, name, definition, () => this.#close(runner));
+    return new Workflow(client, name, definition, (deadlineMs) => this.#close(runner, deadlineMs));
   }
 
-  async #close(runner: WorkflowRunner): Promise<void> {
-    await promiseOf(runner.close(0));
+  async #close(runner: WorkflowRunner, deadlineMs: number): Promise<void> {
+    await promiseOf(runner.close(deadlineMs));
     this.#runners.delete(runner);
   }
 

@@ -15,6 +15,8 @@ export interface Link {
   readonly generation?: (() => number | undefined) | undefined;
   /** Replaces the timeouts of workers where none can die, so that a test's clock need not stop for each extension. */
   readonly leaseMs?: number | undefined;
+  /** Replaces the time for which a clean-up waits for aborted steps, where no clock moves by itself. */
+  readonly abortMs?: number | undefined;
   /** Calls back after the work that is ready now, so that one command reports all jobs that end together. */
   readonly soon: (run: () => void) => void;
 }

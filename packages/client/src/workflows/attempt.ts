@@ -1,6 +1,9 @@
 /** One attempt of a step. */
 import { encodeValue, failureOf, isFinalError, partsOfKey, StepTimeout } from "@synod/machines/internal";
 import type { ErrorClasses, StepEvent, StepOutcome } from "@synod/machines/internal";
+import type { AsyncResource } from "node:async_hooks";
+import { inContext } from "../base/async-context.ts";
+import { Wait } from "../base/routine.ts";
 import type { Time } from "../base/time.ts";
 import type { StepAttempt } from "./types.ts";
 
@@ -9,6 +12,18 @@ export interface StepCode {
   readonly attempts: number;
   readonly backoffMs: number;
   readonly timeoutMs: number | undefined;
+  /** The async context of its `run.step`. */
+  readonly context: AsyncResource;
+  /** Whether it may begin while the instance closes. */
+  readonly isLate: boolean;
+}
+
+export interface Attempt {
+  readonly hasTimeout: boolean;
+  /** Fires its signal. Its outcome then does not count. */
+  readonly abort: (reason: unknown) => void;
+  /** Ends when its function has returned, which may be long after an abort. */
+  readonly returned: Wait;
 }
 
 export interface AttemptPlace {
@@ -26,13 +41,16 @@ export type AttemptEnd =
   | Extract<StepEvent, { readonly type: "backoff" }>
   | { readonly type: "settle"; readonly key: string; readonly outcome: StepOutcome };
 
-/** Calls `ended` once, unless the returned function has aborted the attempt before. */
+/** Calls `ended` once, unless the attempt is aborted before. */
 export function beginAttempt(
-  { perform, attempts, backoffMs, timeoutMs }: StepCode,
+  { perform, attempts, backoffMs, timeoutMs, context }: StepCode,
   { workflow, id, key, attempt, errors, time, mayStart }: AttemptPlace,
   ended: (event: AttemptEnd) => void,
-): (reason: unknown) => void {
-  const [{ name, count }, aborted] = [partsOfKey(key), new AbortController()];
+): Attempt {
+  const { name, count } = partsOfKey(key);
+  const aborted = new AbortController();
+  const returned = new Wait();
+  const fire = (reason: unknown): void => context.runInAsyncScope(() => aborted.abort(reason));
   let isOver = false;
   const end = (event?: AttemptEnd): void => {
     if (isOver) return;
@@ -56,7 +74,7 @@ export function beginAttempt(
   const timeOut = (): void => {
     const error = new StepTimeout(`the step ${name} has not ended within ${timeoutMs} ms (timeoutMs)`);
     fail(error);
-    aborted.abort(error);
+    fire(error);
   };
   const stopTimer = timeoutMs === undefined ? undefined : time.every(timeoutMs, timeOut);
   const given: StepAttempt = {
@@ -68,11 +86,12 @@ export function beginAttempt(
     },
   };
   // The caller is in the middle of an answer of its session, which the step may use, too.
-  Promise.resolve()
-    .then(() => isOver || !mayStart() || perform(given))
-    .then(succeed, fail);
-  return (reason) => {
+  void inContext(context, () => isOver || !mayStart() || perform(given))
+    .then(succeed, fail)
+    .then(() => returned.end());
+  const abort = (reason: unknown): void => {
     end();
-    aborted.abort(reason);
+    fire(reason);
   };
+  return { hasTimeout: timeoutMs !== undefined, abort, returned };
 }

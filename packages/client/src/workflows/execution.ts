@@ -3,64 +3,72 @@
  * waits. It has at most one report under way. A step begins when the report that asks for it is stored, and with it all outcomes
  * that it may depend on.
  */
-import {
-  CallAborted,
-  decodeData,
-  decodeEntry,
-  makesRoom,
-  messageOf,
-  sizeOfStep,
-  workflowLimits,
-  workflows,
-} from "@synod/machines/internal";
-import type { Arrival, Ending, Receipt, RunPage, RunReport, StepEvent, StepOutcome } from "@synod/machines/internal";
-import type { TakenJob } from "@synod/machines/internal";
+import { CallAborted, cancelledError, decodeData, decodeEntry, makesRoom, messageOf } from "@synod/machines/internal";
+import { partsOfKey, sizeOfStep, workflowLimits, workflows } from "@synod/machines/internal";
+import type { Ending, Receipt, RunPage, RunReport, StepEvent, StepOutcome, TakenJob } from "@synod/machines/internal";
 import { pause } from "../base/pause.ts";
-import { resultOf, Wait, type Routine } from "../base/routine.ts";
+import { run, Wait, type Routine } from "../base/routine.ts";
 import { Cancelled, Closed, CommandRefused } from "../errors.ts";
-import { command, pauseMs, type Link } from "../jobs/link.ts";
-import { beginAttempt, type AttemptEnd } from "./attempt.ts";
+import { command, pauseMs, rethrow, type Link } from "../jobs/link.ts";
+import { beginAttempt, type Attempt, type AttemptEnd } from "./attempt.ts";
 import type { History, Replay } from "./replay.ts";
 import { performRun } from "./run.ts";
 import type { Definition } from "./types.ts";
-import { validated } from "./values.ts";
+import { outputFor } from "./values.ts";
 
-export type LoadedRun = Pick<
-  RunPage,
-  "id" | "token" | "revision" | "input" | "journal" | "open" | "arrivals" | "error"
->;
+export type LoadedRun = Omit<RunPage, "state" | "startedAt" | "endedAt" | "job" | "next">;
 
-const never = new AbortController().signal;
+/** `overshot`: the outcome of a call has ended a cancelled function, so that it could not get its cancel. */
+export type ExecutionEnd = Exclude<Receipt["status"], "held" | "cancelled"> | "overshot";
+
+/** What the executions of one instance share. */
+export interface Instance {
+  readonly link: Link;
+  readonly definition: Definition;
+  /** Fires when the instance begins to close. */
+  readonly closing: AbortSignal;
+}
 
 /** The job of a run, while this instance has it. */
 export interface HeldJob extends TakenJob {
+  readonly lost: AbortSignal;
   readonly mayStart: () => boolean;
 }
 
+const never = new AbortController().signal;
+/** A clean-up waits this long for aborted attempts, so that it does not overtake what it is to undo. */
+const defaultAbortMs = 5000;
+/** After a pause or a failure, attempts without a timeout are aborted after this time. They may wait for nothing else. */
+const lateMs = 600_000;
+
 export class Execution {
-  readonly #link: Link;
-  readonly #definition: Definition;
+  readonly #instance: Instance;
   readonly #job: HeldJob;
-  readonly #lost: AbortSignal;
   readonly #run: LoadedRun;
   readonly #replay: Replay;
   #revision: number;
-  /** Outcomes that the function has not got yet. */
-  readonly #ready: { readonly key: string; readonly outcome: StepOutcome; readonly isStored: boolean }[] = [];
-  /** Aborts each attempt that is under way. */
-  readonly #attempts = new Map<string, (reason: unknown) => void>();
+  /** The outcomes of attempts that the function has not got yet. */
+  readonly #ended: { readonly key: string; readonly outcome: StepOutcome }[] = [];
+  /** The news of the last answer. The machine repeats what the function does not take of it. */
+  #news: Pick<Receipt, "arrivals" | "hasSignals"> = { arrivals: [] };
+  readonly #attempts = new Map<string, Attempt>();
+  /** The run is paused or has failed, and the instance stays only for the attempts under way. */
+  #isLate = false;
+  #stopLateTimer: (() => void) | undefined;
   #isAlerted = false;
   #changed = new Wait();
 
-  /** @param run its journal begins at the position of the replay */
-  constructor(link: Link, definition: Definition, job: HeldJob, lost: AbortSignal, run: LoadedRun, replay: Replay) {
-    this.#link = link;
-    this.#definition = definition;
+  /** @param loaded its journal begins at the position of the replay */
+  constructor(instance: Instance, job: HeldJob, loaded: LoadedRun, replay: Replay) {
+    this.#instance = instance;
     this.#job = job;
-    this.#lost = lost;
-    this.#run = run;
-    this.#revision = run.revision;
+    this.#run = loaded;
+    this.#revision = loaded.revision;
     this.#replay = replay;
+  }
+
+  get hasAttempts(): boolean {
+    return this.#attempts.size > 0;
   }
 
   /** The machine may have news for this run. */
@@ -69,134 +77,177 @@ export class Execution {
     this.#changed.end();
   }
 
-  *perform(): Routine<Exclude<Receipt["status"], "held">> {
+  *perform(): Routine<ExecutionEnd> {
+    const { lost } = this.#job;
     const stop = (): void => {
-      this.#abortAttempts(this.#lost.reason);
+      this.#abortAttempts(lost.reason);
       this.#changed.end();
     };
-    this.#lost.addEventListener("abort", stop);
+    lost.addEventListener("abort", stop);
     this.#replay.onInterrupt = () => this.#changed.end();
     try {
-      yield* this.#begin();
+      // A failed run has a job only because another instance has stayed on for its attempts.
+      if (this.#run.outcome !== undefined) this.#isLate = true;
+      else if (!(yield* this.#begin())) return "overshot";
       for (;;) {
         const status = yield* this.#goOn();
+        if (status === "cancelled") return yield* this.#abortForCancel();
         if (status !== "held") return status;
       }
     } finally {
-      this.#lost.removeEventListener("abort", stop);
+      lost.removeEventListener("abort", stop);
       this.#replay.onInterrupt = undefined;
-      if (this.#attempts.size > 0)
-        this.#abortAttempts(new Cancelled({ reason: "the run no longer waits for this step" }));
+      this.#stopLateTimer?.();
+      if (this.hasAttempts) this.#abortAttempts(notAwaited());
     }
   }
 
-  *#begin(): Routine<void> {
-    const { journal, open, arrivals } = this.#run;
+  /** Returns false if it has overshot a cancel. */
+  *#begin(): Routine<boolean> {
+    const replay = this.#replay;
+    const { journal, open, arrivals, signals, isCancelling } = this.#run;
     const history = { journal: journal.map(decodeEntry), open };
-    yield* this.#replay.position === 0 ? this.#start(history) : this.#replay.catchUp(history);
-    this.#receive(arrivals);
+    yield* replay.position === 0 ? this.#start(history) : replay.catchUp(history);
+    if (!isCancelling || replay.isCancelled || replay.ending !== undefined) {
+      this.#news = { arrivals, hasSignals: signals.length > 0 };
+      return true;
+    }
+    // These commands have run, so the function must know of them to undo them.
+    for (const arrival of arrivals) if (partsOfKey(arrival.key).kind === "call") yield* replay.receive(arrival);
+    const { ending } = this.#replay;
+    if (ending === undefined) yield* replay.cancel();
+    return ending?.type !== "end";
   }
 
   *#start(history: History): Routine<void> {
-    const [definition, replay, { id, token, journal, open }] = [this.#definition, this.#replay, this.#run];
-    let input: unknown;
-    try {
-      input = validated(definition.input, decodeData(this.#run.input), `the run ${id}`);
-      if (input instanceof Promise) input = yield* resultOf(input);
-    } catch (failure) {
-      // An earlier schema has accepted the input of a run that has steps.
-      return journal.length + open.length === 0 ? replay.fail(failure) : replay.pause(messageOf(failure));
-    }
-    yield* replay.catchUp(history, () => performRun(definition, { id, token, input }, replay));
+    const { definition, closing } = this.#instance;
+    const { id, token } = this.#run;
+    const input = yield* this.#input();
+    if (input === undefined) return;
+    const start = { id, token, input: decodeData(input), closing };
+    yield* this.#replay.catchUp(history, () => performRun(definition, start, this.#replay));
+  }
+
+  /** Undefined if the schema refuses it. */
+  *#input(): Routine<string | undefined> {
+    const { input: schema } = this.#instance.definition;
+    const { id, input, checked, output } = this.#run;
+    if (output !== undefined || schema === undefined) return output || input;
+    return yield* this.#replay.accept(outputFor(schema, { value: input, checked }, `the run ${id}`));
   }
 
   *#goOn(): Routine<Receipt["status"]> {
     const replay = this.#replay;
-    for (let next = this.#ready.shift(); next !== undefined; next = this.#ready.shift()) {
-      // A paused run keeps the results of its steps.
-      if (replay.ending?.type !== "end") yield* replay.settle(next.key, next.outcome, next.isStored);
-    }
-    if (this.#lost.aborted) return "lost";
-    replay.pauseIfStuck();
+    yield* this.#giveOutcomes();
+    if (this.#job.lost.aborted) return "lost";
+    replay.updateListening();
+    if (!this.#isLate) replay.pauseIfStuck();
     const events = firstPageOf(replay.events);
-    const ending = events.length < replay.events.length ? undefined : (replay.ending ?? this.#waiting());
+    const ending = events.length < replay.events.length ? undefined : this.#ending();
     if (events.length > 0 || ending !== undefined || this.#isAlerted) return yield* this.#report(events, ending);
     yield (this.#changed = new Wait());
     return "held";
   }
 
-  #waiting(): Ending | undefined {
-    for (const { isWaiting } of this.#replay.pending.values()) if (!isWaiting) return undefined;
-    return { type: "wait" };
+  *#giveOutcomes(): Routine<void> {
+    const replay = this.#replay;
+    const { arrivals, hasSignals = false } = this.#news;
+    this.#news = { arrivals: [] };
+    for (const arrival of arrivals) {
+      // A signal that is stored for a new wait may have come before the rest of this news.
+      if (replay.updateListening() && hasSignals) break;
+      // The machine offers a signal until it has heard that it is taken.
+      if (arrival.offer !== undefined && replay.events.some(({ type }) => type === "take")) break;
+      yield* replay.receive(arrival);
+    }
+    for (let next = this.#ended.shift(); next !== undefined; next = this.#ended.shift()) {
+      yield* replay.settle(next.key, next.outcome);
+    }
+  }
+
+  #ending(): Ending | undefined {
+    const { ending, pending, events } = this.#replay;
+    if (!this.#isLate && ending !== undefined) return ending;
+    if (this.hasAttempts) return undefined;
+    if (this.#isLate) return { type: "leave" };
+    const isIdle = pending.values().every(({ isWaiting }) => isWaiting);
+    // The outcome of a call comes at once, so a loop of calls would never wait.
+    const isBusy = !isIdle || events.some(({ type }) => type === "call");
+    if (isBusy && this.#instance.closing.aborted) return { type: "leave" };
+    return isIdle ? { type: "wait" } : undefined;
   }
 
   *#report(events: readonly StepEvent[], ending: Ending | undefined): Routine<Receipt["status"]> {
-    const [{ name: workflow }, { id }, { id: job, hold }] = [this.#definition, this.#run, this.#job];
-    const report: RunReport = { workflow, id, job, hold, revision: this.#revision, events, ending };
+    const { link, definition } = this.#instance;
+    const { id: job, hold, lost } = this.#job;
+    const place = { workflow: definition.name, id: this.#run.id, job, revision: this.#revision };
+    const report: RunReport = {
+      ...place,
+      hold,
+      events,
+      ending,
+      code: definition.code,
+      ...(this.#run.isCancelling && { isCancelling: true }),
+      ...(ending !== undefined && this.hasAttempts && { staysOn: true }),
+      ...(this.#isLate && { isLate: true }),
+    };
     // The instance must learn that a call was aborted, even if it has lost the run by then.
-    const signal = events.some(({ type }) => type === "call") ? never : this.#lost;
+    const signal = events.some(({ type }) => type === "call") ? never : lost;
     let receipt: Receipt;
     this.#isAlerted = false;
     try {
-      receipt = yield* command(this.#link, workflows, makesRoom(report) ? "finish" : "advance", report, signal);
+      receipt = yield* command(link, workflows, makesRoom(report) ? "finish" : "advance", report, signal);
     } catch (failure) {
-      if (failure instanceof CallAborted && this.#lost.aborted) {
-        const aborted = { workflow, id, job, revision: report.revision, error: failure.message };
-        yield* command(this.#link, workflows, "pauseAborted", aborted, never);
+      if (failure instanceof CallAborted && lost.aborted) {
+        yield* command(link, workflows, "pauseAborted", { ...place, error: failure.message }, never);
         this.#tell({ type: "pause", error: failure.message });
       }
       return yield* this.#recover(failure);
     }
-    if (receipt.status === "over") this.#tell(ending);
-    if (receipt.status === "held" || receipt.status === "waiting") this.#replay.confirm(events);
-    if (receipt.status !== "held") return receipt.status;
+    const { status } = receipt;
+    if (status === "over" || status === "held") this.#tell(ending);
+    if (status === "held" || status === "waiting") this.#replay.confirm(events);
+    if (status !== "held") return status;
     this.#revision += 1;
+    this.#news = receipt;
+    if (report.staysOn === true) this.#stayOn();
     for (const { type, key } of events) if (type === "step") this.#attempt(key);
-    this.#receive(receipt.arrivals);
     return "held";
   }
 
   /** The report is sent again. If it was stored after all, its revision is stale then. */
   *#recover(failure: unknown): Routine<Receipt["status"]> {
-    if (this.#lost.aborted || failure instanceof Closed) return "lost";
+    const { link, definition } = this.#instance;
+    if (this.#job.lost.aborted || failure instanceof Closed) return "lost";
     this.#isAlerted = true;
     if (isLasting(failure) && this.#replay.ending?.type !== "pause") this.#replay.pause(messageOf(failure));
     else {
-      this.#definition.onError(failure, { id: this.#run.id });
-      yield* pause(this.#link, pauseMs, this.#lost);
+      definition.onError(failure, { id: this.#run.id });
+      yield* pause(link, pauseMs, this.#job.lost);
     }
     return "held";
   }
 
-  #receive(arrivals: readonly Arrival[]): void {
-    if (this.#replay.ending !== undefined) return;
-    for (const { key, outcome } of arrivals) {
-      const pending = this.#replay.pending.get(key);
-      if (pending?.isWaiting !== true) continue;
-      pending.isWaiting = false;
-      if (outcome === undefined) this.#replay.events.push({ type: "step", key });
-      else this.#ready.push({ key, outcome, isStored: true });
-    }
-  }
-
   #attempt(key: string): void {
+    const { link, definition, closing } = this.#instance;
     const pending = this.#replay.pending.get(key);
-    if (pending?.code === undefined || this.#replay.ending !== undefined || this.#lost.aborted) return;
-    const { name: workflow, errors } = this.#definition;
+    if (pending?.code === undefined || this.#replay.ending !== undefined || this.#job.lost.aborted) return;
+    if (closing.aborted && !(pending.code.isLate && this.hasAttempts)) return;
     const place = {
-      workflow,
+      workflow: definition.name,
       id: this.#run.id,
       key,
       attempt: pending.failures + 1,
-      errors,
-      time: this.#link.time,
+      errors: definition.errors,
+      time: link.time,
       mayStart: this.#job.mayStart,
     };
     const ended = (event: AttemptEnd): void => {
       this.#attempts.delete(key);
-      if (event.type === "settle") this.#ready.push({ key, outcome: event.outcome, isStored: false });
+      if (event.type === "settle") this.#ended.push(event);
       else {
-        [pending.failures, pending.isWaiting] = [place.attempt, true];
+        pending.failures = place.attempt;
+        pending.isWaiting = true;
         this.#replay.events.push(event);
       }
       this.#changed.end();
@@ -204,18 +255,53 @@ export class Execution {
     this.#attempts.set(key, beginAttempt(pending.code, place, ended));
   }
 
+  #stayOn(): void {
+    this.#isLate = true;
+    this.#stopLateTimer = this.#instance.link.time.every(lateMs, () => {
+      for (const [key, { hasTimeout, abort }] of [...this.#attempts]) {
+        if (hasTimeout) continue;
+        this.#attempts.delete(key);
+        abort(notAwaited());
+      }
+      this.#changed.end();
+    });
+  }
+
+  /** The run is then loaded again, with its cancel. */
+  *#abortForCancel(): Routine<"stale"> {
+    const { link, definition } = this.#instance;
+    const { abortMs = defaultAbortMs } = link;
+    const attempts = [...this.#attempts.values()];
+    this.#abortAttempts(cancelledError({ workflow: definition.name, id: this.#run.id }));
+    if (attempts.length === 0 || abortMs === 0) return "stale";
+    const returned = new AbortController();
+    run(allReturned(attempts), () => returned.abort(), rethrow);
+    yield* pause(link, abortMs, AbortSignal.any([returned.signal, this.#job.lost]));
+    return "stale";
+  }
+
   #abortAttempts(reason: unknown): void {
-    for (const abort of this.#attempts.values()) abort(reason);
+    for (const { abort } of this.#attempts.values()) abort(reason);
     this.#attempts.clear();
   }
 
   #tell(ending: Ending | undefined): void {
-    const [{ onError }, { id, error }] = [this.#definition, this.#run];
-    if (ending?.type === "end" && ending.outcome.error !== undefined) onError(this.#replay.thrown, { id });
+    const { onError } = this.#instance.definition;
+    const { id, error } = this.#run;
+    const { mistake } = this.#replay;
+    if (ending?.type === "end" && mistake !== undefined) onError(mistake.error, { id });
     else if (ending?.type === "pause" && (error === undefined || !ending.error.startsWith(error))) {
       onError(new Error(`the run ${id} is paused: ${ending.error}`), { id });
     }
   }
+}
+
+function* allReturned(attempts: readonly Attempt[]): Routine<void> {
+  for (const { returned } of attempts) yield returned;
+}
+
+function notAwaited(): Cancelled {
+  return new Cancelled({ reason: "the run no longer waits for this step" });
 }
 
 /** Whether the same report would fail again, as with a call of a machine that the nodes lack, or that does not end. */
@@ -229,8 +315,15 @@ function firstPageOf(events: readonly StepEvent[]): StepEvent[] {
   let sizeBytes = 0;
   for (const event of events) {
     page.push(event);
-    sizeBytes += sizeOfStep(event.key, "input" in event ? event.input : "outcome" in event ? event.outcome?.value : "");
+    sizeBytes += sizeOfStep(event.key, contentOf(event));
     if (sizeBytes >= workflowLimits.pageBytes) break;
   }
   return page;
+}
+
+function contentOf(event: StepEvent): string | undefined {
+  if (event.type === "call" || event.type === "child") return event.input;
+  if (event.type === "signal") return event.names?.join();
+  if (event.type === "output") return event.value;
+  return event.type === "settle" ? event.outcome?.value : undefined;
 }

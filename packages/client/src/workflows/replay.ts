@@ -2,27 +2,35 @@
  * Gives a workflow's function its outcomes: first those of the journal, and then new ones. It gets one in each turn, and may use
  * `run` only during the microtasks of that turn. So what it does depends only on the order of the journal.
  */
-import { encodeValue, failureOf, partsOfKey, stepKeyOf } from "@synod/machines/internal";
-import type { Ask, Ending, ErrorClasses, FailedStep, OpenStep, StepEvent, StepOutcome } from "@synod/machines/internal";
+import { cancelKey, encodeValue, failureOf, inputKey, messageOf, partsOfKey } from "@synod/machines/internal";
+import { startKeyOf, stepKeyOf } from "@synod/machines/internal";
+import type { Arrival, Ask, Checked, Ending, ErrorClasses, OpenStep } from "@synod/machines/internal";
+import type { StepEvent, StepOutcome } from "@synod/machines/internal";
+import { withoutContext } from "../base/async-context.ts";
 import { answerTo, resultOf, type Routine } from "../base/routine.ts";
 import type { StepCode } from "./attempt.ts";
+import { failedChildrenIn, Failures, partsOf } from "./failures.ts";
+import { PromiseGraph } from "./promise-graph.ts";
+import { valueOf } from "./values.ts";
 
 /** What the function asks of `run`. */
 export interface Question {
   readonly name: string;
   readonly ask: Ask;
-  /** Returns what the function gets, or a promise of that. Or it throws what the function gets. */
+  /** Returns what the function gets, or throws it. */
   readonly read: (outcome: StepOutcome) => unknown;
+  /** The output of the schema of a signal; undefined if it has none. */
+  readonly check?: (outcome: StepOutcome, checked: Checked | undefined) => Promise<string> | undefined;
   readonly code?: StepCode;
 }
 
 /** A question whose outcome the function has not got. */
-export interface Pending extends Question {
-  readonly resolve: (value: unknown) => void;
-  readonly reject: (error: unknown) => void;
+export interface Pending extends Question, PromiseWithResolvers<unknown> {
   failures: number;
   /** The machine has the next word: an outcome, or the end of a backoff. */
   isWaiting: boolean;
+  /** For a wait: whether the machine is to offer it signals. */
+  isListening: boolean;
 }
 
 /** What is stored of a run. The journal begins after the entries that the function has got. */
@@ -34,19 +42,31 @@ export interface History {
 export interface ReplayHost {
   readonly errors: ErrorClasses | undefined;
   readonly soon: (run: () => void) => void;
+  /** Whether this code is newer than the one that has taken a change, and so may have deleted its condition. */
+  readonly isNewerThan: (code: string) => boolean;
+  readonly cancelled: () => Error;
 }
+
+type Conclusion = { readonly result: unknown } | { readonly thrown: unknown };
 
 const foreignAwait =
   "the function awaits something that is not of run, or uses run inside a step; " +
   "move I/O and timers into run.step, and use run only outside of steps";
 
+/** The events that record what has happened, and start nothing. */
+const facts: ReadonlySet<StepEvent["type"]> = new Set(["settle", "take", "output", "backoff", "changed", "cancel"]);
+/** The events that add an entry to the journal. */
+const entries: ReadonlySet<StepEvent["type"]> = new Set(["settle", "take", "changed", "cancel"]);
+
 export class Replay {
   readonly pending = new Map<string, Pending>();
+  readonly promises = new PromiseGraph();
   /** What the machine has not stored yet, in the order in which it has happened. */
-  readonly events: StepEvent[] = [];
-  /** Set when the function gets no further outcome, with what it has thrown. */
-  ending: Exclude<Ending, { readonly type: "wait" }> | undefined;
-  thrown: unknown;
+  events: StepEvent[] = [];
+  /** Set when the function gets no further outcome. */
+  ending: Extract<Ending, { readonly type: "pause" | "end" }> | undefined;
+  /** What the function has thrown, unless that is its cancel. */
+  mistake: { readonly error: unknown } | undefined;
   /** The number of entries of the journal that the function has got, or has caused. */
   position = 0;
   /** Called when the function has done something outside its turn. */
@@ -56,20 +76,27 @@ export class Replay {
   readonly #unasked = new Map<string, OpenStep | undefined>();
   readonly #counts = new Map<string, number>();
   readonly #changes = new Map<string, boolean>();
-  /** The errors that the function has got, with the number of its questions by then. */
-  readonly #failures = new Map<unknown, { readonly key: string; readonly questions: number }>();
-  #lastFailure: unknown;
+  /** The pending waits for signals. */
+  readonly #waits = new Map<string, Pending>();
+  readonly #failures = new Failures();
   #questions = 0;
-  #questionsAtFailure = 0;
   #isInTurn = false;
+  /** The error that the function has got for its cancel. */
+  #cancel: Error | undefined;
+  /** How a cancelled function has ended, with the number of its failures by then. Other branches may still clean up. */
+  #concluded: (Conclusion & { readonly failures: number }) | undefined;
 
   constructor(host: ReplayHost) {
     this.#host = host;
   }
 
-  /** Whether the journal keeps all that the function has got. A retry removes a failure that no question has followed. */
+  /** Whether the journal keeps all that the function has got. A retry removes the failures that no question has followed. */
   get isSettled(): boolean {
-    return this.ending === undefined && this.#questions > this.#questionsAtFailure;
+    return this.ending === undefined && this.#questions > this.#failures.lastQuestions;
+  }
+
+  get isCancelled(): boolean {
+    return this.#cancel !== undefined;
   }
 
   /**
@@ -85,48 +112,84 @@ export class Replay {
       if (pending === undefined) this.#unasked.set(step.key, step);
       else this.#reopen(pending, step);
     }
-    if (perform !== undefined) yield* this.#turn(() => void perform().then(this.#returned, this.#threw));
-    for (const [index, entry] of journal.entries()) {
+    if (perform !== undefined) yield* this.#turn(() => void withoutContext(() => this.#follow(perform)));
+    for (const entry of journal) {
       const { key } = entry;
-      if (!isChange(key)) {
-        if (this.ending !== undefined || !this.pending.has(key)) return this.#diverge(key);
-        yield* this.#give(key, entry);
-      } else if (this.#unasked.delete(key) && index === journal.length - 1 && open.length === 0) {
-        // The call of `changed` may have been removed, but here no later step shows that the code is the new one.
-        return this.#diverge(key);
-      }
+      const { kind } = partsOfKey(key);
+      if (kind === "changed") {
+        if (this.#unasked.delete(key) && !this.#host.isNewerThan(entry.value)) return this.#lack(key);
+      } else if (this.ending !== undefined) return this.#diverge(key);
+      else if (kind === "cancel") yield* this.#throwCancel();
+      else if (this.pending.has(key)) yield* this.#give(key, entry);
+      else return this.#diverge(key);
     }
     const [unasked] = this.#unasked.keys();
     if (unasked !== undefined) this.#diverge(unasked);
   }
 
-  /** Gives the function a new outcome. @param isStored whether it has arrived from the machine */
-  *settle(key: string, outcome: StepOutcome, isStored: boolean): Routine<void> {
-    this.events.push(isStored ? { type: "settle", key } : { type: "settle", key, outcome });
-    yield* this.#give(key, outcome);
+  /** Resolves with the output of a schema, which is then stored. Pauses the run if the schema refuses the value. */
+  *accept(output: Promise<string>, before?: StepEvent, key = inputKey): Routine<string | undefined> {
+    try {
+      const value = yield* resultOf(output);
+      if (before !== undefined) this.events.push(before);
+      this.events.push({ type: "output", key, value });
+      return value;
+    } catch (failure) {
+      this.pause(`${messageOf(failure)}; deploy code whose schema accepts it`);
+      return undefined;
+    }
   }
 
-  ask(question: Question, resolve: Pending["resolve"], reject: Pending["reject"]): void {
-    if (!this.#mayAct()) return;
-    const { name, ask } = question;
-    const counted = `${ask.type} ${name}`;
-    const count = (this.#counts.get(counted) ?? 0) + 1;
-    const key = stepKeyOf(ask.type, name, count);
-    const open = this.#unasked.get(key);
-    const isNew = !this.#unasked.delete(key);
-    const pending = { ...question, resolve, reject, failures: 0, isWaiting: !isNew || ask.type !== "step" };
-    this.#counts.set(counted, count);
-    this.#questions += 1;
-    this.pending.set(key, pending);
-    if (isNew) this.events.push({ ...ask, key });
-    else if (open !== undefined) this.#reopen(pending, open);
+  /** Gives the function the outcome of an attempt. One that has stopped does not get it, but its run keeps it. */
+  *settle(key: string, outcome: StepOutcome): Routine<void> {
+    // A retry repeats the failed siblings anyway.
+    if (this.ending?.type === "end" && outcome.error !== undefined) return;
+    const event = { type: "settle", key, outcome } as const;
+    if (this.ending === undefined) yield* this.#give(key, outcome, event);
+    else this.events.push(event);
+  }
+
+  /** Acts on news of the machine, unless the function no longer waits for it. */
+  *receive({ key, outcome, offer }: Arrival): Routine<void> {
+    const pending = this.pending.get(key);
+    if (this.ending !== undefined || pending?.isWaiting !== true) return;
+    if (this.#waits.has(key) && !pending.isListening) return;
+    if (outcome === undefined) {
+      pending.isWaiting = false;
+      this.events.push({ type: "step", key });
+    } else if (offer === undefined) yield* this.#give(key, outcome, { type: "settle", key });
+    else yield* this.#give(key, outcome, { type: "take", key, order: offer.order }, offer.checked);
+  }
+
+  /** Throws RunCancelled wherever the function waits. */
+  *cancel(): Routine<void> {
+    this.events.push({ type: "cancel", key: cancelKey });
+    yield* this.#throwCancel();
+  }
+
+  ask(question: Question): Promise<unknown> {
+    if (!this.#mayAct()) return new Promise(() => undefined);
+    return this.#open(this.#nextKey(question), question, question.ask);
+  }
+
+  /** Asks for a child whose id may be in use. The second promise says whether it was. */
+  askWithStart(question: Question & { readonly ask: { readonly type: "child" } }): [Promise<unknown>, unknown] {
+    if (!this.#mayAct()) return [this.ask(question), new Promise(() => undefined)];
+    const key = this.#nextKey(question);
+    const startKey = startKeyOf(key);
+    const hasStart = this.#unasked.has(startKey);
+    const opensStart = !hasStart && !this.#unasked.has(key);
+    const result = this.#open(key, question, { ...question.ask, opensStart });
+    // Version 1 of the machine has stored children without a start.
+    if (!hasStart && !opensStart) return [result, false];
+    return [result, this.#open(startKey, { ...question, read: valueOf }, undefined)];
   }
 
   /** Takes the events that the machine has stored out of `events`. */
   confirm(stored: readonly StepEvent[]): void {
     const all = new Set(stored);
-    for (const event of this.events.splice(0)) if (!all.has(event)) this.events.push(event);
-    for (const { type } of stored) if (type === "settle" || type === "changed") this.position += 1;
+    this.events = this.events.filter((event) => !all.has(event));
+    for (const { type } of stored) if (entries.has(type)) this.position += 1;
   }
 
   changed(name: string): boolean {
@@ -140,45 +203,67 @@ export class Replay {
     return isChanged;
   }
 
+  /**
+   * Tells the machine which waits may take a signal: those that the function awaits, and that have not lost a race. Returns whether
+   * one has begun to.
+   */
+  updateListening(): boolean {
+    if (this.#waits.size === 0 || this.ending !== undefined) return false;
+    const isWanted = ({ ask, promise }: Pending): boolean =>
+      (ask.type !== "signal" || this.promises.isAwaited(promise)) && !this.promises.hasLost(promise);
+    // If only losers are left, the function can only wait for what they do.
+    const hasOnlyLosers = !this.pending.values().some(isWanted);
+    let hasBegun = false;
+    for (const [key, wait] of this.#waits) {
+      const isListening = hasOnlyLosers ? this.promises.isAwaited(wait.promise) : isWanted(wait);
+      if (isListening === wait.isListening) continue;
+      wait.isListening = isListening;
+      hasBegun ||= isListening;
+      this.events.push({ type: isListening ? "listen" : "ignore", key });
+    }
+    return hasBegun;
+  }
+
   /** Nothing that the function waits for could ever wake it. */
   pauseIfStuck(): void {
-    if (this.ending === undefined && this.pending.size === 0) this.pause(foreignAwait);
+    const mayWake = ({ ask, isListening }: Pending): boolean => ask.type !== "signal" || isListening;
+    if (this.ending === undefined && !this.pending.values().some(mayWake)) this.pause(foreignAwait);
   }
 
   /** Keeps the outcomes of steps that have run, but starts nothing more. */
   pause(error: string): void {
-    const kept = this.events.filter(({ type }) => type === "settle" || type === "backoff");
-    this.events.splice(0, Infinity, ...kept);
+    // Code that does not fit the run must not leave its changes in it.
+    this.events = this.events.filter(({ type }) => facts.has(type) && type !== "changed");
     this.ending = { type: "pause", error };
   }
 
-  fail(thrown: unknown): void {
-    const failure = this.#failures.get(this.#failures.has(thrown) ? thrown : this.#lastFailure);
-    const failedStep: FailedStep | undefined = failure && {
-      key: failure.key,
-      isHandled: failure.questions < this.#questions,
-    };
-    this.thrown = thrown;
-    this.ending = { type: "end", outcome: failureOf(thrown, this.#host.errors), failedStep };
+  #nextKey({ name, ask: { type } }: Question): string {
+    const counted = `${type} ${name}`;
+    const count = (this.#counts.get(counted) ?? 0) + 1;
+    this.#counts.set(counted, count);
+    return stepKeyOf(type, name, count);
   }
 
-  readonly #returned = (result: unknown): void => {
-    if (!this.#mayAct()) return;
-    try {
-      this.ending = { type: "end", outcome: { value: encodeValue("the result of a run", result) } };
-    } catch (failure) {
-      this.#lastFailure = undefined;
-      this.fail(failure);
-    }
-  };
-
-  readonly #threw = (thrown: unknown): void => {
-    if (this.#mayAct()) this.fail(thrown);
-  };
+  /** @param ask is sent if the step is new */
+  #open(key: string, question: Question, ask: Ask | undefined): Promise<unknown> {
+    const stored = this.#unasked.get(key);
+    const isNew = !this.#unasked.delete(key);
+    const isWaiting = !isNew || question.ask.type !== "step";
+    const pending = { ...question, ...Promise.withResolvers(), failures: 0, isWaiting, isListening: false };
+    this.promises.excuse(pending.promise);
+    this.#questions += 1;
+    this.pending.set(key, pending);
+    if (question.ask.type === "signal") this.#waits.set(key, pending);
+    if (isNew && ask !== undefined) this.events.push({ ...ask, key });
+    if (stored !== undefined) this.#reopen(pending, stored);
+    return pending.promise;
+  }
 
   /** A step that is open, and not in a backoff, begins again. */
-  #reopen(pending: Pending, { key, failures = 0, until }: OpenStep): void {
-    [pending.failures, pending.isWaiting] = [failures, pending.ask.type !== "step" || until !== undefined];
+  #reopen(pending: Pending, { key, failures = 0, until, isListening = false }: OpenStep): void {
+    pending.failures = failures;
+    pending.isListening = isListening;
+    pending.isWaiting = pending.ask.type !== "step" || until !== undefined;
     if (!pending.isWaiting) this.events.push({ type: "step", key });
   }
 
@@ -190,41 +275,115 @@ export class Replay {
     return this.ending === undefined;
   }
 
-  *#give(key: string, outcome: StepOutcome): Routine<void> {
+  /** @param event stores the outcome, if it is new */
+  *#give(key: string, given: StepOutcome, event?: StepEvent, checked?: Checked): Routine<void> {
     const pending = this.pending.get(key);
     if (pending === undefined) return;
+    const output = given.isChecked === true || given.value === "" ? undefined : pending.check?.(given, checked);
+    const value = output === undefined ? given.value : yield* this.accept(output, event, key);
+    if (value === undefined) return;
+    if (output === undefined && event !== undefined) this.events.push(event);
     this.pending.delete(key);
+    this.#waits.delete(key);
     let act: () => void;
     try {
-      const read = pending.read(outcome);
-      const value: unknown = read instanceof Promise ? yield* resultOf(read) : read;
-      [act, this.#lastFailure] = [() => pending.resolve(value), undefined];
+      const read = pending.read({ ...given, value });
+      act = () => pending.resolve(read);
     } catch (error) {
-      this.#failures.set(error, { key, questions: this.#questions });
-      this.#questionsAtFailure = this.#questions;
-      [act, this.#lastFailure] = [() => pending.reject(error), error];
+      const child = pending.ask.type === "child" ? pending.ask.id : undefined;
+      this.#failures.add({ error, key, child, questions: this.#questions });
+      act = () => pending.reject(error);
     }
     yield* this.#turn(act);
+  }
+
+  /** The machine has dropped the open steps, so what the function has asked for until now never happens. */
+  *#throwCancel(): Routine<void> {
+    const error = (this.#cancel = this.#host.cancelled());
+    const pending = [...this.pending.values()];
+    this.#unasked.delete(cancelKey);
+    this.pending.clear();
+    this.#waits.clear();
+    this.events = this.events.filter(({ type }) => facts.has(type));
+    yield* this.#turn(() => pending.forEach(({ reject }) => reject(error)));
   }
 
   /** The two callbacks are neighbours, so only the microtasks of the first run between them. */
   #turn(act: () => void): Routine<void> {
     return answerTo((resolve) => {
+      let stopWatching: (() => void) | undefined;
       this.#host.soon(() => {
+        stopWatching = this.promises.beginTurn();
         this.#isInTurn = true;
         act();
       });
       this.#host.soon(() => {
         this.#isInTurn = false;
+        stopWatching?.();
+        this.#endIfCleanedUp();
         resolve();
       });
     });
   }
 
+  #follow(perform: () => Promise<unknown>): void {
+    const conclude = (conclusion: Conclusion): void => {
+      if (!this.#mayAct()) return;
+      if (this.isCancelled) this.#concluded = { ...conclusion, failures: this.#failures.count };
+      else this.#end(conclusion);
+    };
+    perform().then(
+      (result) => conclude({ result }),
+      (thrown: unknown) => conclude({ thrown }),
+    );
+  }
+
+  /** In a `Promise.all`, the first branch that has cleaned up ends the function. The others must still finish. */
+  #endIfCleanedUp(): void {
+    const concluded = this.#concluded;
+    if (concluded === undefined || this.ending !== undefined) return;
+    const isCleaning = ({ ask: { type }, promise }: Pending): boolean =>
+      type === "step" || type === "call" || (type === "child" && this.promises.isAwaited(promise));
+    if (this.pending.values().some(isCleaning)) return;
+    const late = this.#failures.since(concluded.failures);
+    if (late !== undefined) this.#fail(late.error);
+    else if ("thrown" in concluded && !partsOf(concluded.thrown).has(this.#cancel)) this.#fail(concluded.thrown);
+    else this.ending = { type: "end", outcome: { value: "" } };
+  }
+
+  #end(conclusion: Conclusion): void {
+    if ("thrown" in conclusion) return this.#fail(conclusion.thrown);
+    // A helper has failed, and the function has forgotten to await it.
+    for (const error of this.promises.unhandled) return this.#fail(error);
+    try {
+      this.ending = { type: "end", outcome: { value: encodeValue("the result of a run", conclusion.result) } };
+    } catch (error) {
+      this.mistake = { error };
+      this.ending = { type: "end", outcome: failureOf(error) };
+    }
+  }
+
+  #fail(error: unknown): void {
+    const failedSteps = this.#failures.behind(error, this.#questions);
+    const failure = failureOf(error, this.#host.errors);
+    const outcome = { ...failure, error: failedChildrenIn(failedSteps) + failure.error };
+    this.mistake = { error };
+    this.ending = { type: "end", outcome, failedSteps };
+  }
+
+  #lack(change: string): void {
+    if (this.ending?.type === "pause") return;
+    const call = `run.changed(${JSON.stringify(partsOfKey(change).name)})`;
+    this.pause(
+      `the run has taken ${described(change)}, and this code may be older than that; ` +
+        `deploy the code with the change, or keep the call ${call} without its condition`,
+    );
+  }
+
   #diverge(expected: string): void {
     const { ending } = this;
     if (ending?.type === "pause") return;
-    const asked = this.events[0]?.key ?? [...this.pending.keys()].at(-1);
+    const asked = this.events.find(({ type }) => type !== "output")?.key ?? [...this.pending.keys()].at(-1);
     let found = asked === undefined ? "awaits something that is not of run" : `asks for ${described(asked)}`;
     if (ending !== undefined) found = ending.outcome.error === undefined ? "returns" : `throws ${ending.outcome.error}`;
     const advice = "deploy the code that it began with, and put the change behind run.changed";
@@ -232,12 +391,9 @@ export class Replay {
   }
 }
 
-function isChange(key: string): boolean {
-  return partsOfKey(key).kind === "changed";
-}
-
 function described(key: string): string {
   const { kind, name, count } = partsOfKey(key);
-  const what = kind === "sleep" ? "a sleep" : `the ${kind === "changed" ? "change" : kind} "${name}"`;
+  const noun = kind === "changed" ? "change" : kind === "start" ? "child" : kind;
+  const what = name === "" ? `a ${noun}` : `the ${noun} "${name}"`;
   return count === 1 ? what : `${what} (number ${count})`;
 }

@@ -1,73 +1,65 @@
 /** The `run` of a workflow's function. It checks the arguments, and turns each call into a question to the replay. */
 import { defaultJobSettings, encodeValue, requireText, requireWhole, workflowLimits } from "@synod/machines/internal";
 import type { MachineDefinition, StepOutcome } from "@synod/machines/internal";
+import { AsyncResource } from "node:async_hooks";
 import { requireKnown } from "../base/known-options.ts";
 import type { Question, Replay } from "./replay.ts";
-import type { Definition, Run, StepAttempt, StepOptions } from "./types.ts";
-import { schemaOfSignal, validated, valueOf } from "./values.ts";
+import type { Definition, EngineRun, SignalSchemas, StepAttempt, StepOptions } from "./types.ts";
+import { outputFor, schemaOfSignal, valueOf } from "./values.ts";
+
+export interface RunStart {
+  readonly id: string;
+  readonly token: string;
+  readonly input: unknown;
+  readonly closing: AbortSignal;
+}
+
+type Perform = (attempt: StepAttempt) => unknown;
 
 /** The longest delay of Node's timers. */
 const maxTimeoutMs = 2 ** 31 - 1;
-
-/** A promise that knows whether anything waits for it. */
-class Noticed<Value> extends Promise<Value> {
-  static override readonly [Symbol.species] = Promise;
-  isAwaited = false;
-
-  override then<Next = Value, Caught = never>(
-    resolved?: ((value: Value) => Next | PromiseLike<Next>) | null,
-    rejected?: ((reason: unknown) => Caught | PromiseLike<Caught>) | null,
-  ): Promise<Next | Caught> {
-    this.isAwaited = true;
-    return super.then(resolved, rejected);
-  }
-}
+/** The names of a wait for several signals are cut to this length in its key. */
+const maxNamesLength = 300;
 
 /** Runs the function. Steps and calls whose `await` was forgotten still run to their end. */
-export async function performRun(
-  definition: Definition,
-  { id, token, input }: { readonly id: string; readonly token: string; readonly input: unknown },
-  replay: Replay,
-): Promise<unknown> {
+export async function performRun(definition: Definition, start: RunStart, replay: Replay): Promise<unknown> {
   const { errors, signals } = definition;
-  const effects: Noticed<unknown>[] = [];
+  const effects: Promise<unknown>[] = [];
   let children = 0;
-  const ask = (question: Question): Noticed<unknown> => {
-    const promise = new Noticed((resolve, reject) => replay.ask(question, resolve, reject));
-    // The function may await it later, or never, and its rejection must not end the process.
-    void Promise.prototype.then.call(promise, undefined, () => undefined);
-    if (question.ask.type === "step" || question.ask.type === "call") effects.push(promise);
+  const askEffect = (question: Question): Promise<unknown> => {
+    const promise = replay.ask(question);
+    effects.push(promise);
     return promise;
   };
   const read = (outcome: StepOutcome): unknown => valueOf(outcome, errors);
+  const step = (name: string, perform: Perform, options: StepOptions, isLate: boolean): Promise<unknown> => {
+    requireText("step", name);
+    if (typeof perform !== "function") throw new TypeError(`step: expected a function, got ${typeof perform}`);
+    requireKnown("step", options, { attempts: true, backoffMs: true, timeoutMs: true });
+    const { attempts = defaultJobSettings.attempts, backoffMs = defaultJobSettings.backoffMs, timeoutMs } = options;
+    requireWhole("attempts", attempts, 1, 1_000_000);
+    requireWhole("backoffMs", backoffMs, 0);
+    if (timeoutMs !== undefined) requireWhole("timeoutMs", timeoutMs, 1, maxTimeoutMs);
+    const code = { perform, attempts, backoffMs, timeoutMs, isLate, context: new AsyncResource("synod.step") };
+    return askEffect({ name, ask: { type: "step" }, read, code });
+  };
   const run = {
-    id,
-    step(name: string, perform: (attempt: StepAttempt) => unknown, options: StepOptions = {}) {
-      requireText("step", name);
-      if (typeof perform !== "function") throw new TypeError(`step: expected a function, got ${typeof perform}`);
-      requireKnown("step", options, { attempts: true, backoffMs: true, timeoutMs: true });
-      const { attempts = defaultJobSettings.attempts, backoffMs = defaultJobSettings.backoffMs, timeoutMs } = options;
-      requireWhole("attempts", attempts, 1, 1_000_000);
-      requireWhole("backoffMs", backoffMs, 0);
-      if (timeoutMs !== undefined) requireWhole("timeoutMs", timeoutMs, 1, maxTimeoutMs);
-      return ask({ name, ask: { type: "step" }, read, code: { perform, attempts, backoffMs, timeoutMs } });
-    },
+    id: start.id,
+    closing: start.closing,
+    step: (name: string, perform: Perform, options: StepOptions = {}) => step(name, perform, options, false),
+    lateStep: (name: string, perform: Perform) => step(name, perform, {}, true),
     sleep: (durationMs: number) =>
-      ask({ name: "", ask: { type: "sleep", durationMs: delayOf("sleep", durationMs) }, read }),
-    waitFor(name: string, options: { readonly timeoutMs?: number } = {}) {
-      requireText("waitFor", name);
+      replay.ask({ name: "", ask: { type: "sleep", durationMs: delayOf("sleep", durationMs) }, read }),
+    waitFor(wanted: string | readonly string[], options: { readonly timeoutMs?: number } = {}) {
       requireKnown("waitFor", options, { timeoutMs: true });
-      const schema = schemaOfSignal(signals, name);
       const timeoutMs = options.timeoutMs === undefined ? undefined : delayOf("timeoutMs", options.timeoutMs);
-      const readSignal = (outcome: StepOutcome): unknown =>
-        outcome.value === "" ? undefined : validated(schema, read(outcome), `the signal ${name}`);
-      return ask({ name, ask: { type: "signal", timeoutMs }, read: readSignal });
+      return replay.ask(waitFor(wanted, timeoutMs, signals));
     },
     call(other: MachineDefinition) {
       if (typeof other?.commands !== "object") throw new TypeError("call: expected the result of defineMachine");
       const { name: machine, version } = other;
       const caller = (command: string) => (value: unknown) =>
-        ask({
+        askEffect({
           name: `${machine}.${command}`,
           ask: { type: "call", machine, version, command, input: encodeValue(`the input of ${command}`, value) },
           read: (outcome) => valueOf(outcome, other.errors),
@@ -77,11 +69,17 @@ export async function performRun(
     async start(workflow: { readonly name: string }, value: unknown, options: { readonly id?: string } = {}) {
       requireText("the name of the workflow", workflow?.name, workflowLimits.nameLength);
       requireKnown("start", options, { id: true });
-      const { id: child = `${token}-${++children}` } = options;
-      requireText("id", child, workflowLimits.idLength);
-      const start = { type: "child", id: child, input: encodeValue("the input of a run", value) } as const;
-      const result = ask({ name: workflow.name, ask: start, read });
-      return { id: child, result: () => result };
+      const { id = `${start.token}-${++children}` } = options;
+      requireText("id", id, workflowLimits.idLength);
+      const question = {
+        name: workflow.name,
+        ask: { type: "child", id, input: encodeValue("the input of a run", value) },
+        read: (outcome: StepOutcome) => resultOfChild({ workflow: workflow.name, id }, () => read(outcome)),
+      } as const;
+      // An id of its own making cannot be in use, so the function need not wait for the machine.
+      const [result, isTaken] =
+        options.id === undefined ? [replay.ask(question), false] : replay.askWithStart(question);
+      return { id, isDuplicate: isTaken !== false && (await isTaken), result: () => result };
     },
     async changed(name: string) {
       requireText("changed", name);
@@ -89,9 +87,46 @@ export async function performRun(
     },
   };
   // The types of results follow from the functions and definitions that have made them.
-  const result = await definition.perform(run as unknown as Run, input);
-  for (const effect of effects) if (!effect.isAwaited) await effect;
+  const result = await definition.perform(run as unknown as EngineRun, start.input);
+  for (const effect of effects) if (!replay.promises.isAwaited(effect)) await effect;
   return result;
+}
+
+function waitFor(
+  wanted: string | readonly string[],
+  timeoutMs: number | undefined,
+  signals: SignalSchemas | undefined,
+): Question {
+  const isSeveral = Array.isArray(wanted);
+  const names: readonly string[] = isSeveral ? [...wanted] : [wanted];
+  requireWhole("the number of names of waitFor", names.length, 1, workflowLimits.signalNames);
+  for (const each of names) {
+    requireText("waitFor", each);
+    schemaOfSignal(signals, each);
+  }
+  const name = isSeveral ? `[${names.toSorted().join(", ")}]`.slice(0, maxNamesLength) : String(wanted);
+  return {
+    name,
+    ask: { type: "signal", timeoutMs, names: isSeveral ? names : undefined },
+    check({ signal = name, value }, checked) {
+      const schema = schemaOfSignal(signals, signal);
+      return schema && outputFor(schema, { value, checked }, `the signal ${signal}`);
+    },
+    read(outcome) {
+      const isTimedOut = outcome.value === "";
+      return isSeveral && !isTimedOut ? { name: outcome.signal, value: valueOf(outcome) } : valueOf(outcome);
+    },
+  };
+}
+
+/** The error of a child keeps its class and message, and says in `child` where it comes from. */
+function resultOfChild(child: { readonly workflow: string; readonly id: string }, read: () => unknown): unknown {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof Error && !("child" in error)) Object.assign(error, { child });
+    throw error;
+  }
 }
 
 /** A delay is often computed from a date, so it may have a fraction, or have passed. */

@@ -1,12 +1,12 @@
 /** The part of an instance that works on the runs of one workflow. It takes their jobs as any worker does. */
-import { decodeData, runQueueOf, workflows } from "@synod/machines/internal";
+import { cancelledError, decodeData, runQueueOf, workflows } from "@synod/machines/internal";
 import type { RunJob, RunPage, TakenJob } from "@synod/machines/internal";
 import { pause } from "../base/pause.ts";
 import { run, type Routine } from "../base/routine.ts";
 import { Closed } from "../errors.ts";
 import { command, pauseMs, rethrow, until, type Link } from "../jobs/link.ts";
 import { WorkerLoop } from "../jobs/worker-loop.ts";
-import { Execution, type HeldJob, type LoadedRun } from "./execution.ts";
+import { Execution, type ExecutionEnd, type HeldJob, type LoadedRun } from "./execution.ts";
 import { loadRun } from "./load.ts";
 import { Replay } from "./replay.ts";
 import type { Definition } from "./types.ts";
@@ -18,48 +18,64 @@ const leaseMs = 4000;
 export class WorkflowRunner {
   readonly #link: Link;
   readonly #definition: Definition;
-  readonly #loop: WorkerLoop;
+  /** It begins when the instance has joined. */
+  #loop: WorkerLoop | undefined;
+  /** The versions of the function that this one follows. */
+  #predecessors: readonly string[] = [];
   /** With the ids of their runs. */
   readonly #executions = new Map<Execution, string>();
   readonly #waiting: WaitingReplays;
   readonly #closing = new AbortController();
+  readonly #closed = new AbortController();
 
   constructor(link: Link, definition: Definition) {
     this.#link = link;
     this.#definition = definition;
     this.#waiting = new WaitingReplays(link, definition.concurrency);
     run(this.#follow(), () => undefined, rethrow);
-    this.#loop = new WorkerLoop(link, {
-      queue: runQueueOf(definition.name),
-      concurrency: definition.concurrency,
-      visibilityTimeoutMs: link.leaseMs ?? leaseMs,
-      start: (job, lost, ended, mayStart) => run(this.#work({ ...job, mayStart }, lost.signal), ended, rethrow),
-      onError: (error) => void (this.#closing.signal.aborted || link.isClosed() || definition.onError(error)),
-    });
   }
 
-  /** Takes no more runs, and hands over those that it still has after the deadline. */
+  get hasAttempts(): boolean {
+    return this.#executions.keys().some(({ hasAttempts }) => hasAttempts);
+  }
+
+  /** Takes no more runs, and begins no more steps. It hands each run over when its attempts have ended, or after the deadline. */
   *close(deadlineMs: number): Routine<void> {
     this.#closing.abort();
-    yield* this.#loop.close(deadlineMs);
+    if (this.#loop !== undefined) yield* this.#loop.close(deadlineMs);
+    this.#closed.abort();
     this.#waiting.clear();
   }
 
+  #newLoop(): WorkerLoop {
+    const link = this.#link;
+    const { name, concurrency, onError } = this.#definition;
+    return new WorkerLoop(link, {
+      queue: runQueueOf(name),
+      concurrency,
+      visibilityTimeoutMs: link.leaseMs ?? leaseMs,
+      start: (job, lost, ended, mayStart) => run(this.#work({ ...job, lost: lost.signal, mayStart }), ended, rethrow),
+      onError: (error) => void (this.#closing.signal.aborted || link.isClosed() || onError(error)),
+    });
+  }
+
   /** Returns why the job is not done, if it is not. */
-  *#work(job: HeldJob, lost: AbortSignal): Routine<string | undefined> {
-    const [link, definition] = [this.#link, this.#definition];
+  *#work(job: HeldJob): Routine<string | undefined> {
+    const link = this.#link;
+    const { lost } = job;
     // The machine has added the job.
-    const [id, input] = decodeData(job.data) as RunJob;
+    const data = decodeData(job.data) as RunJob;
+    const [id] = data;
+    let status: ExecutionEnd | undefined;
     // If the run is not as new as its job says, the first report finds that out, before any step begins.
-    let isNew = input !== undefined;
-    for (; !lost.aborted; isNew = false) {
+    for (let fresh = newRun(job, data); !lost.aborted; fresh = undefined) {
       try {
-        const replay = this.#waiting.take(tokenOf(job)) ?? new Replay({ errors: definition.errors, soon: link.soon });
+        const replay = this.#waiting.take(tokenOf(job)) ?? this.#newReplay(id);
         const generation = link.generation?.();
-        const loaded = isNew ? newRun(job, id, input ?? "") : yield* this.#load(job, id, replay.position, lost);
+        const loaded = fresh ?? (yield* this.#load(job, id, replay.position, lost));
         if (replay.position > 0 && generation !== link.generation?.()) continue;
         if (loaded === undefined) return undefined;
-        const status = yield* this.#perform(new Execution(link, definition, job, lost, loaded, replay), id);
+        status = yield* this.#perform(job, status === "overshot" ? { ...loaded, arrivals: [] } : loaded, replay);
         if (status === "waiting") this.#waiting.keep(loaded.token, replay);
         if (status === "waiting" || status === "over") return undefined;
         if (status === "lost") break;
@@ -70,8 +86,21 @@ export class WorkflowRunner {
     return "its instance has lost it";
   }
 
-  *#perform(execution: Execution, id: string): ReturnType<Execution["perform"]> {
-    this.#executions.set(execution, id);
+  #newReplay(id: string): Replay {
+    const { name: workflow, errors } = this.#definition;
+    return new Replay({
+      errors,
+      soon: this.#link.soon,
+      // Version 1 of the machine has not noted which code took a change.
+      isNewerThan: (code) => code === "" || this.#predecessors.includes(code),
+      cancelled: () => cancelledError({ workflow, id }),
+    });
+  }
+
+  *#perform(job: HeldJob, loaded: LoadedRun, replay: Replay): Routine<ExecutionEnd> {
+    const instance = { link: this.#link, definition: this.#definition, closing: this.#closing.signal };
+    const execution = new Execution(instance, job, loaded, replay);
+    this.#executions.set(execution, loaded.id);
     try {
       return yield* execution.perform();
     } finally {
@@ -91,9 +120,10 @@ export class WorkflowRunner {
 
   /** Joins the workflow, and then passes on its alerts. One long poll serves all runs of this instance. */
   *#follow(): Routine<void> {
-    const [{ name: workflow, keepMs }, { signal }] = [this.#definition, this.#closing];
+    const { name: workflow, keepMs, code } = this.#definition;
+    const { signal } = this.#closed;
     const query = { machine: workflows, name: "alerts", input: workflow } as const;
-    let [hasJoined, known] = [false, 0];
+    let known = 0;
     const pass = ({ count, ids }: { readonly count: number; readonly ids: readonly string[] }): undefined => {
       const news = count - known;
       const alerted = news < 0 || news > ids.length ? undefined : ids.slice(ids.length - news);
@@ -102,8 +132,11 @@ export class WorkflowRunner {
     };
     while (!signal.aborted) {
       try {
-        if (!hasJoined) yield* command(this.#link, workflows, "join", { workflow, keepMs }, signal);
-        hasJoined = true;
+        if (this.#loop === undefined) {
+          this.#predecessors = yield* command(this.#link, workflows, "join", { workflow, keepMs, code }, signal);
+          if (signal.aborted) return;
+          this.#loop = this.#newLoop();
+        }
         yield* until(this.#link, query, pass, signal);
       } catch (failure) {
         if (!(yield* this.#recover(failure, signal))) return;
@@ -120,8 +153,12 @@ export class WorkflowRunner {
   }
 }
 
-function newRun(job: TakenJob, id: string, input: string): LoadedRun {
-  return { id, token: tokenOf(job), input, revision: 0, journal: [], open: [], arrivals: [], error: undefined };
+/** Undefined unless the job is the first of its run, and carries the input. */
+function newRun(job: TakenJob, [id, input, schema]: RunJob): LoadedRun | undefined {
+  if (input === undefined) return undefined;
+  const checked = schema === undefined ? undefined : { schema };
+  const nothing = { journal: [], open: [], arrivals: [], signals: [], error: undefined, isCancelling: false };
+  return { id, token: tokenOf(job), input, checked, revision: 0, ...nothing };
 }
 
 function tokenOf({ id }: TakenJob): string {

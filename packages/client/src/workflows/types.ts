@@ -10,13 +10,13 @@ type OutputOf<Schema> = Schema extends StandardSchema<unknown, infer Output> ? O
 export interface WorkflowOptions<Data = unknown, Input = Data, Signals extends SignalSchemas = SignalSchemas> {
   /** The number of runs that this instance works on at the same time; 100 by default. Runs that wait do not count. */
   readonly concurrency?: number | undefined;
-  /** A Standard Schema. `start` checks the input with it, and the function gets its output. */
+  /** A Standard Schema. `start` checks the input with it, and the function gets its output, which is stored. */
   readonly input?: StandardSchema<Input, Data> | undefined;
   /** The same for each signal. With this option, other signals are refused. */
   readonly signals?: Signals | undefined;
   /** The classes of errors that `instanceof` recognises after a step or `result`. Others keep their name, message and fields. */
   readonly errors?: ErrorClasses | undefined;
-  /** How long an ended run is kept, and its id counts as a duplicate; a day by default, and at least a second. */
+  /** How long a completed or cancelled run is kept, and its id counts as a duplicate; a day by default, and at least a second. */
   readonly keepMs?: number | undefined;
   /** Receives why a run has failed or paused, and failed calls. By default they are warnings of the process. */
   readonly onError?: ((error: unknown, run?: { readonly id: string }) => unknown) | undefined;
@@ -36,22 +36,45 @@ export interface StepAttempt {
   readonly key: string;
   /** 1 for the first attempt. One that its instance did not survive is repeated with the same number. */
   readonly attempt: number;
-  /** Fires at the timeout, when the run has ended, and when this instance has lost it. The outcome then does not count. */
+  /** Fires at the timeout, at a cancel, when the run is completed, and when this instance has lost it. The outcome then does not count. */
   readonly signal: AbortSignal;
 }
 
 export interface StartedRun<Result> {
   readonly id: string;
+  /** True if nothing was started, because the workflow has a run with this id. `result` then gives the result of that run. */
+  readonly isDuplicate: boolean;
   /** Waits for the end of the run. Rejects with its error, or with RunCancelled. */
   result(): Promise<Result>;
 }
 
+/** The signal that a wait for several names has taken. */
+type NamedSignal<Signals, Name extends keyof Signals> = {
+  readonly [Each in Name]: { readonly name: Each; readonly value: OutputOf<Signals[Each]> };
+}[Name];
+
 interface WaitForAny {
+  <Value = unknown, const Name extends string = string>(
+    names: readonly Name[],
+    options?: { readonly timeoutMs?: undefined },
+  ): Promise<{ readonly name: Name; readonly value: Value }>;
+  <Value = unknown, const Name extends string = string>(
+    names: readonly Name[],
+    options: { readonly timeoutMs?: number | undefined },
+  ): Promise<{ readonly name: Name; readonly value: Value } | undefined>;
   <Value = unknown>(name: string, options?: { readonly timeoutMs?: undefined }): Promise<Value>;
   <Value = unknown>(name: string, options: { readonly timeoutMs?: number | undefined }): Promise<Value | undefined>;
 }
 
 interface WaitForKnown<Signals> {
+  <Name extends keyof Signals>(
+    names: readonly Name[],
+    options?: { readonly timeoutMs?: undefined },
+  ): Promise<NamedSignal<Signals, Name>>;
+  <Name extends keyof Signals>(
+    names: readonly Name[],
+    options: { readonly timeoutMs?: number | undefined },
+  ): Promise<NamedSignal<Signals, Name> | undefined>;
   <Name extends keyof Signals>(
     name: Name,
     options?: { readonly timeoutMs?: undefined },
@@ -80,7 +103,10 @@ export interface Run<Signals extends SignalSchemas = SignalSchemas> {
     options?: StepOptions,
   ) => Promise<Awaited<Result>>;
   readonly sleep: (durationMs: number) => Promise<void>;
-  /** Takes the next signal with this name, which may have come before. Resolves with undefined after the timeout. */
+  /**
+   * Takes the next signal with this name, which may have come before. Resolves with undefined after the timeout. With a list of
+   * names, it takes the earliest of them, and resolves with `{ name, value }`.
+   */
   readonly waitFor: string extends keyof Signals ? WaitForAny : WaitForKnown<Signals>;
   /** `run.call(seats).hold(input)` runs a command of a machine exactly once. */
   readonly call: <Machine extends MachineDefinition>(
@@ -99,10 +125,20 @@ export interface Run<Signals extends SignalSchemas = SignalSchemas> {
   readonly changed: (name: string) => Promise<boolean>;
 }
 
+/** What Effect's engine needs beyond `Run`, because it runs a whole body inside one step. */
+export interface EngineRun extends Run {
+  /** Fires when this instance begins to close. */
+  readonly closing: AbortSignal;
+  /** A step that also begins while the instance closes, if another attempt of its run is under way. */
+  readonly lateStep: <Result>(name: string, perform: (attempt: StepAttempt) => Result) => Promise<Awaited<Result>>;
+}
+
 /** A workflow as an instance runs it. */
 export interface Definition {
   readonly name: string;
-  readonly perform: (run: Run, input: unknown) => unknown;
+  readonly perform: (run: EngineRun, input: unknown) => unknown;
+  /** Tells the function from its other versions. */
+  readonly code: string;
   readonly input?: StandardSchema | undefined;
   readonly signals?: SignalSchemas | undefined;
   readonly errors?: ErrorClasses | undefined;

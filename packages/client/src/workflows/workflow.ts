@@ -18,21 +18,26 @@ import { leavable } from "../base/leavable.ts";
 import { promiseOf, resultOf } from "../base/routine.ts";
 import { requireWanted } from "../base/shared-call.ts";
 import { Cancelled, Closed } from "../errors.ts";
-import { reporterOf, requireFunction } from "../jobs/handlers.ts";
+import { closeDeadlineOf, reporterOf, requireFunction, type CloseOptions } from "../jobs/handlers.ts";
 import type { ClientOf } from "../machines/types.ts";
 import { loadRun } from "./load.ts";
 import type { Definition, InputAnd, Run, SignalSchemas, StartedRun, WorkflowOptions } from "./types.ts";
-import { schemaOfSignal, validated, valueOf } from "./values.ts";
+import { check, hashOf, schemaOfSignal, valueOf } from "./values.ts";
 
 export interface StartOptions extends CallOptions {
   /** Nothing is started if the workflow has a run with this id. So a call with an id can be repeated after a timeout. */
   readonly id?: string | undefined;
 }
 
+export interface CancelOptions extends CallOptions {
+  /** Ends the run and its children at once. Their functions do not go on, so no `catch` or `finally` runs. */
+  readonly force?: boolean | undefined;
+}
+
 /** Times are in milliseconds since 1970. */
 export interface StepStatus {
   readonly kind: StepKind;
-  /** Empty for a sleep, `machine.command` for a call, and the workflow for a child. */
+  /** Empty for a sleep or a cancel, `machine.command` for a call, and the workflow for a child. */
   readonly name: string;
   readonly attempts: number;
   /** Why its last failed attempt has failed. */
@@ -55,6 +60,8 @@ export interface RunStatus<Input = unknown, Result = unknown> extends RunSummary
   readonly steps: readonly StepStatus[];
   /** The steps that have not. A wait that is over is in neither list until an instance has continued the run. */
   readonly waitsFor: readonly StepStatus[];
+  /** The names of the signals that it has got and not taken, beginning with the oldest. */
+  readonly signals: readonly string[];
 }
 
 export interface RunListOptions extends QueryOptions {
@@ -102,7 +109,7 @@ export function definitionOf(name: string, perform: Definition["perform"], optio
     throw new TypeError(`${each}: expected a Standard Schema; for Effect, use Schema.toStandardSchemaV1`);
   }
   const onError = reporterOf(`the workflow ${name}`, options.onError);
-  return { name, perform, input, signals, errors, concurrency, keepMs, onError };
+  return { name, perform, code: hashOf(String(perform)), input, signals, errors, concurrency, keepMs, onError };
 }
 
 export class Workflow<
@@ -113,9 +120,14 @@ export class Workflow<
   readonly name: string;
   readonly #client: ClientOf<typeof workflows>;
   readonly #definition: Definition | undefined;
-  readonly #close: (() => Promise<void>) | undefined;
+  readonly #close: ((deadlineMs: number) => Promise<void>) | undefined;
 
-  constructor(client: ClientOf<typeof workflows>, name: string, definition?: Definition, close?: () => Promise<void>) {
+  constructor(
+    client: ClientOf<typeof workflows>,
+    name: string,
+    definition?: Definition,
+    close?: (deadlineMs: number) => Promise<void>,
+  ) {
     this.name = name;
     this.#client = client;
     this.#definition = definition;
@@ -123,21 +135,21 @@ export class Workflow<
   }
 
   /** Resolves when the run is stored. Rejects with InvalidInput, QuotaExceeded, or as clients do. */
-  async start(
-    ...[value, options = {}]: InputAnd<Input, StartOptions>
-  ): Promise<StartedRun<Result> & { readonly isDuplicate: boolean }> {
+  async start(...[value, options = {}]: InputAnd<Input, StartOptions>): Promise<StartedRun<Result>> {
     requireKnown("start", options, { id: true, deadlineMs: true, signal: true });
     const { id = randomUUID(), ...call } = options;
     const run = { ...this.#named(id), input: encodeValue("the input of a run", value) };
-    const checking = validated(this.#definition?.input, value, `the workflow ${this.name}`);
+    const schema = this.#definition?.input;
+    const checking = schema && check(schema, run.input, `the workflow ${this.name}`);
     // Only an asynchronous schema is awaited, so that runs are stored in the order of the calls.
-    if (checking instanceof Promise) await checking;
-    return { id, isDuplicate: !(await this.#client.startRun(run, call)), result: () => this.result(id) };
+    const checked = checking instanceof Promise ? await checking : checking;
+    const isStarted = await this.#client.startRun(checked === undefined ? run : { ...run, checked }, call);
+    return { id, isDuplicate: !isStarted, result: () => this.result(id) };
   }
 
   /**
-   * Sends a value to the run's `waitFor`, also before it waits; `true` by default. Resolves with false if the run has ended, and
-   * rejects with RunNotFound if there is none.
+   * Sends a value to the run's `waitFor`, also before it waits; `true` by default. Resolves with false if the run is completed or
+   * cancelled, and rejects with RunNotFound if there is none.
    */
   async signal<Name extends keyof Signals & string>(
     id: string,
@@ -147,9 +159,9 @@ export class Workflow<
     requireText("signal", name);
     const signal = { ...this.#named(id), name, value: encodeSignal(name, given) };
     const schema = schemaOfSignal(this.#definition?.signals, name);
-    const checking = schema && validated(schema, decodeData(signal.value), `the signal ${name}`);
-    if (checking instanceof Promise) await checking;
-    return this.#client.signal(signal, options);
+    const checking = schema && check(schema, signal.value, `the signal ${name}`);
+    const checked = checking instanceof Promise ? await checking : checking;
+    return this.#client.signal({ ...signal, checked }, options);
   }
 
   /** Waits for the end of a run, also while it is paused or nodes fail. Rejects with its error, RunCancelled or RunNotFound. */
@@ -167,14 +179,14 @@ export class Workflow<
     const name = this.#named(id);
     const run = await promiseOf(loadRun((from) => resultOf(this.#client.read({ ...name, from }, options))));
     if (run === undefined) return undefined;
-    const { state, startedAt, endedAt, error, outcome } = run;
+    const { state, startedAt, endedAt, error, outcome, signals } = run;
     // `start` and the function have stored these types.
     const input = decodeData(run.input) as Input;
     const result = state === "completed" && outcome !== undefined ? (valueOf(outcome) as Result) : undefined;
-    const steps = run.journal.map(decodeEntry).map(statusOf);
+    const steps = run.journal.map(decodeEntry).flatMap(statusOf);
     const arrived = new Set(run.arrivals.flatMap((arrival) => (arrival.outcome === undefined ? [] : arrival.key)));
-    const waitsFor = run.open.filter(({ key }) => !arrived.has(key)).map(statusOf);
-    return { id, state, startedAt, endedAt, error, input, result, steps, waitsFor };
+    const waitsFor = run.open.filter(({ key }) => !arrived.has(key)).flatMap(statusOf);
+    return { id, state, startedAt, endedAt, error, input, result, steps, waitsFor, signals };
   }
 
   /** The runs in one state or in all, by default beginning with the oldest. It reads them in pages, and lists none twice. */
@@ -194,22 +206,34 @@ export class Workflow<
     return this.#client.counts(this.name, options);
   }
 
-  /** Ends a run and its children at once; their functions do not go on. Resolves with false if there is none under way. */
-  async cancel(id: string, options?: CallOptions): Promise<boolean> {
-    return this.#client.cancel(this.#named(id), options);
+  /**
+   * Fires the signals of the run's steps, and throws RunCancelled where its function waits, so that it can clean up. The same goes
+   * for its children. Resolves with false if there is no run under way, or if it is cleaning up already.
+   */
+  async cancel(id: string, options: CancelOptions = {}): Promise<boolean> {
+    requireKnown("cancel", options, { force: true, deadlineMs: true, signal: true });
+    const { force = false, ...call } = options;
+    if (typeof force !== "boolean") throw new TypeError(`force: expected true or false, got ${typeof force}`);
+    return this.#client.cancel({ ...this.#named(id), force }, call);
   }
 
   /**
-   * Continues a failed run, and gives its failed step all attempts again; or tries a paused one. Resolves with false for other runs.
-   * Rejects if the function has answered the failure with further steps, because those may have undone earlier ones.
+   * Continues a failed run, and repeats the steps and children that have led to its failure. It also tries a paused run, and ends a
+   * backoff. Resolves with false for other runs. Rejects with the reason if that cannot help, as after a compensation.
    */
   async retry(id: string, options?: CallOptions): Promise<boolean> {
     return this.#client.retry(this.#named(id), options);
   }
 
-  /** This instance takes no more runs, and hands over its present ones at once. The signals of their steps fire. */
-  async close(): Promise<void> {
-    await this.#close?.();
+  /** Deletes a run that has ended, and frees its id. Resolves with false if there is none, or if it is under way. */
+  async remove(id: string, options?: CallOptions): Promise<boolean> {
+    return this.#client.remove(this.#named(id), options);
+  }
+
+  /** This instance takes no more runs, and begins no more steps. It waits for the steps under way, and hands their runs over. */
+  async close(options?: CloseOptions): Promise<void> {
+    const deadlineMs = closeDeadlineOf(options);
+    await this.#close?.(deadlineMs);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -237,9 +261,10 @@ export class Workflow<
   }
 }
 
-function statusOf(step: Partial<JournalEntry & OpenStep> & Omit<OpenStep, "until">): StepStatus {
+function statusOf(step: Partial<JournalEntry & OpenStep> & Omit<OpenStep, "until">): StepStatus | [] {
   const { key, failures = 0, lastError, error = lastError, startedAt, endedAt, until } = step;
   const { kind, name } = partsOfKey(key);
+  if (kind === "start") return [];
   const isInBackoff = kind === "step" && until !== undefined;
   const ending = { isFailed: step.error !== undefined, isTimedOut: kind === "signal" && step.value === "" };
   return { kind, name, attempts: failures + (isInBackoff ? 0 : 1), error, ...ending, startedAt, endedAt, until };

@@ -15,6 +15,10 @@ export const workflowLimits = {
   runBytes: 16 * 1024 * 1024,
   /** Signals that a run has not taken. */
   signals: 1000,
+  /** The names of one wait. */
+  signalNames: 100,
+  /** The versions of a function whose order a workflow remembers. */
+  codes: 1000,
   /** A report or an answer ends when it has reached this size. */
   pageBytes: 256 * 1024,
 } as const;

@@ -1,5 +1,6 @@
 /** The queries for runs. Each answer is a page, whatever the size of a run or the number of runs. */
 import { requireWhole } from "../jobs/limits.ts";
+import { arrivalsOf } from "./arrivals.ts";
 import { sizeOfStep, type Arrival, type OpenStep, type RunName, type RunState } from "./journal.ts";
 import { workflowLimits } from "./limits.ts";
 import { numberOf, type StoredRun, type StoredStep, type StoredWorkflow, type Workflows } from "./run-state.ts";
@@ -21,12 +22,16 @@ export interface WorkflowSummary {
 }
 
 export interface RunPage
-  extends RunSummary, Readonly<Pick<StoredRun, "token" | "job" | "revision" | "input" | "outcome">> {
+  extends
+    RunSummary,
+    Readonly<Pick<StoredRun, "token" | "job" | "revision" | "input" | "checked" | "output" | "outcome">> {
+  readonly isCancelling: boolean;
   /** See `decodeEntry`. */
   readonly journal: readonly string[];
   readonly open: readonly OpenStep[];
-  /** Only the last page has them. */
+  /** Only the last page has these two. The signals are the names of those that the run has not taken. */
   readonly arrivals: readonly Arrival[];
+  readonly signals: readonly string[];
   /** Where the next page begins; undefined after the last one. */
   readonly next: number | undefined;
 }
@@ -49,25 +54,27 @@ export function read(all: Workflows, { workflow, id, from }: RunName & { readonl
   for (let sizeBytes = 0; position < end && sizeBytes < workflowLimits.pageBytes; position++) {
     const [entry, step] = [run.journal[position], steps[position - run.journal.length]];
     if (entry !== undefined) journal.push(entry);
-    else if (step !== undefined) open.push(shown(...step));
+    else if (step !== undefined) open.push(shown(run, ...step));
     sizeBytes += sizeOfStep(step?.[0] ?? "", entry);
   }
-  const { token, job, revision, input, outcome } = run;
-  const [next, arrivals] = position < end ? [position, []] : [undefined, arrivalsOf(run)];
-  return { ...summaryOf(run), token, job, revision, input, outcome, journal, open, arrivals, next };
-}
-
-/** The oldest of them. The next ones follow when these are settled. */
-export function arrivalsOf({ arrived, open }: StoredRun): Arrival[] {
-  const arrivals: Arrival[] = [];
-  let sizeBytes = 0;
-  for (const key of arrived ?? []) {
-    const outcome = open?.[key]?.outcome;
-    arrivals.push({ key, outcome });
-    sizeBytes += sizeOfStep(key, outcome?.value);
-    if (sizeBytes >= workflowLimits.pageBytes) break;
-  }
-  return arrivals;
+  const { token, job, revision, input, checked, output, outcome } = run;
+  const isLast = position >= end;
+  return {
+    ...summaryOf(run),
+    token,
+    job,
+    revision,
+    input,
+    checked,
+    output,
+    outcome,
+    isCancelling: run.cancel !== undefined,
+    journal,
+    open,
+    arrivals: isLast ? arrivalsOf(run) : [],
+    signals: isLast ? (run.signals ?? []).map(({ name }) => name) : [],
+    next: isLast ? undefined : position,
+  };
 }
 
 export interface ListRequest {
@@ -115,6 +122,6 @@ function summaryOf({ id, state, startedAt, endedAt, pause, outcome }: StoredRun)
   return { id, state, startedAt, endedAt, error: pause ?? outcome?.error };
 }
 
-function shown(key: string, { startedAt, failures, lastError, until }: StoredStep): OpenStep {
-  return { key, startedAt, failures, lastError, until };
+function shown({ listening }: StoredRun, key: string, { startedAt, failures, lastError, until }: StoredStep): OpenStep {
+  return { key, startedAt, failures, lastError, until, isListening: listening?.has(key) };
 }

@@ -5,31 +5,35 @@ import { jobLimits, requireText, requireWhole } from "../jobs/limits.ts";
 import { runQueueOf } from "../jobs/queue-state.ts";
 import { queues } from "../jobs/queues.ts";
 import { failureOf } from "./failure.ts";
-import { encodeEntry, partsOfKey } from "./journal.ts";
+import { decodeEntry, encodeEntry, inputKey, startKeyOf, partsOfKey } from "./journal.ts";
 import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "./journal.ts";
 import { encodeValue, workflowLimits } from "./limits.ts";
-import { arrivalsOf } from "./reads.ts";
-import { Life, type StoredStep, type WorkflowContext, type Workflows } from "./run-state.ts";
+import { arrivalsOf } from "./arrivals.ts";
+import { cancelledOutcome } from "./cancel.ts";
+import { sizeOfSignal } from "./signals.ts";
+import { Life, type StoredRun, type StoredStep, type WorkflowContext, type Workflows } from "./run-state.ts";
 
 type EventOf<Type> = Extract<StepEvent, { readonly type: Type }>;
 
 export function advance(all: Workflows, report: RunReport, context: WorkflowContext): Receipt {
   const { job, hold, events, ending } = report;
+  if (typeof report.code !== "string") throw new TypeError("this instance has an earlier release of Synod; upgrade it");
   const life = Life.of(all, report, context);
   if (life === undefined || job === "" || life.run.job !== job) return { status: "over", arrivals: [] };
   const { run } = life;
   const isHeld = context.machine(queues).holds({ queue: runQueueOf(report.workflow), id: job, hold });
   if (!isHeld || run.revision !== report.revision) return { status: isHeld ? "stale" : "lost", arrivals: [] };
+  if (run.cancel !== undefined && report.isCancelling !== true) return { status: "cancelled", arrivals: [] };
   run.revision += 1;
   noteProgress(life, report);
-  if (ending?.type !== "pause") life.enter("running");
+  if (ending?.type !== "pause" && report.isLate !== true) life.enter("running");
   for (const event of events) {
-    apply(life, event);
-    failIfTooLarge(life);
+    apply(life, event, report);
+    if (run.outcome === undefined) failIfTooLarge(life);
     if (run.job === "") break;
   }
-  if (run.job !== "" && ending !== undefined) giveUp(life, ending);
-  if (run.job !== "") return { status: "held", arrivals: arrivalsOf(run) };
+  if (run.job !== "" && ending !== undefined) giveUp(life, ending, report);
+  if (run.job === job) return { status: "held", arrivals: arrivalsOf(run), hasSignals: run.signals !== undefined };
   return { status: run.state === "waiting" ? "waiting" : "over", arrivals: [] };
 }
 
@@ -45,28 +49,28 @@ export function finish(all: Workflows, report: RunReport, context: WorkflowConte
  */
 export function pauseAborted(
   all: Workflows,
-  report: Omit<RunReport, "hold" | "events" | "ending"> & { readonly error: string },
+  report: Pick<RunReport, "workflow" | "id" | "job" | "revision"> & { readonly error: string },
   context: WorkflowContext,
 ): void {
   const life = Life.of(all, report, context);
   if (life?.run.job !== report.job || life.run.revision !== report.revision || report.job === "") return;
-  giveUp(life, { type: "pause", error: report.error });
+  life.pause(String(report.error).slice(0, jobLimits.errorLength));
 }
 
-export function makesRoom({ events, ending }: RunReport): boolean {
+export function makesRoom({ events, ending, isLate }: RunReport): boolean {
   const isLast = ending !== undefined && ending.type !== "wait";
-  return isLast && events.every(({ type }) => type !== "call" && type !== "child");
+  return (isLast || isLate === true) && events.every(({ type }) => type !== "call" && type !== "child");
 }
 
 /** Only a run that loses its instances without any progress fails for that. A long one may outlive many. */
 function noteProgress({ run, context }: Life, { workflow, job, hold, events }: RunReport): void {
   if (run.hold === 0) run.hold = hold;
-  if (run.hold === hold || !events.some(({ type }) => type === "settle")) return;
+  if (run.hold === hold || !events.some(({ type }) => type === "settle" || type === "take")) return;
   context.machine(queues).acquit({ queue: runQueueOf(workflow), id: job });
   run.hold = hold;
 }
 
-function apply(life: Life, event: StepEvent): void {
+function apply(life: Life, event: StepEvent, { code }: RunReport): void {
   const { key } = event;
   if (!/^[a-z]+ \d+ /.test(key)) throw new TypeError("key: expected the key of a step");
   switch (event.type) {
@@ -74,11 +78,24 @@ function apply(life: Life, event: StepEvent): void {
       return begin(life, key);
     case "changed":
       open(life, key);
+      return settle(life, key, { value: code });
+    case "cancel":
+      life.closeSteps();
+      open(life, key);
       return settle(life, key, { value: "" });
     case "sleep":
       return setTimer(life, key, open(life, key), event.durationMs);
     case "signal":
       return awaitSignal(life, event);
+    case "listen":
+      openStep(life, key);
+      return void (life.run.listening ??= new Set()).add(key);
+    case "ignore":
+      return stopListening(life, key);
+    case "take":
+      return take(life, event);
+    case "output":
+      return storeOutput(life, event);
     case "call":
       open(life, key);
       return life.arrive(key, call(life, event));
@@ -117,15 +134,42 @@ export function outcomeWhenDue(key: string): StepOutcome | undefined {
   return partsOfKey(key).kind === "step" ? undefined : { value: "" };
 }
 
-function awaitSignal(life: Life, { key, timeoutMs }: EventOf<"signal">): void {
-  const [{ run }, step, { name }] = [life, open(life, key), partsOfKey(key)];
-  const { signals = [] } = run;
-  const index = signals.findIndex((each) => each.name === name);
-  const [early] = index === -1 ? [] : signals.splice(index, 1);
-  if (early !== undefined) {
-    run.sizeBytes -= early.value.length;
-    life.arrive(key, { value: early.value });
-  } else if (timeoutMs !== undefined) setTimer(life, key, step, timeoutMs);
+function awaitSignal(life: Life, { key, timeoutMs, names }: EventOf<"signal">): void {
+  const step = open(life, key);
+  if (names !== undefined) step.names = names.slice(0, workflowLimits.signalNames).map(String);
+  if (timeoutMs !== undefined) setTimer(life, key, step, timeoutMs);
+}
+
+function stopListening({ run }: Life, key: string): void {
+  if (run.listening?.delete(key) === true && run.listening.size === 0) run.listening = undefined;
+}
+
+function take(life: Life, { key, order }: EventOf<"take">): void {
+  const { run } = life;
+  const step = openStep(life, key);
+  const index = run.signals?.findIndex((each) => each.order === order) ?? -1;
+  const [signal] = index === -1 ? [] : (run.signals?.splice(index, 1) ?? []);
+  if (signal === undefined) throw new RangeError(`the run ${run.id} has no signal for ${key}`);
+  if (run.signals?.length === 0) run.signals = undefined;
+  run.sizeBytes -= sizeOfSignal(signal);
+  // Its timeout may have come after the signal.
+  step.outcome = undefined;
+  settle(life, key, { value: signal.value, signal: step.names && signal.name });
+}
+
+function storeOutput({ run }: Life, { key, value }: EventOf<"output">): void {
+  requireText("output", value, workflowLimits.valueBytes);
+  if (key === inputKey) {
+    run.output = value === run.input ? "" : value;
+    run.checked = undefined;
+    return;
+  }
+  const index = run.journal.findLastIndex((each) => decodeEntry(each).key === key);
+  const stored = run.journal[index];
+  if (stored === undefined) throw new RangeError(`the run ${run.id} has not taken ${key}`);
+  const entry = decodeEntry(stored);
+  run.journal[index] = encodeEntry({ ...entry, value, isChecked: true });
+  run.sizeBytes += value.length - entry.value.length;
 }
 
 function call({ context }: Life, { machine, version, command, input }: EventOf<"call">): StepOutcome {
@@ -136,14 +180,28 @@ function call({ context }: Life, { machine, version, command, input }: EventOf<"
   );
 }
 
-function startChild(life: Life, { key, id, input }: EventOf<"child">): void {
-  const [{ all, context }, step, name] = [life, open(life, key), { workflow: partsOfKey(key).name, id }];
+function startChild(life: Life, { key, id, input, opensStart }: EventOf<"child">): void {
+  const { all, run, context } = life;
+  const name = { workflow: partsOfKey(key).name, id };
   const known = Life.of(all, name, context);
-  if (known?.run.token === life.run.token && name.workflow === life.workflow.name) {
-    return life.arrive(key, failureOf(new RangeError(`the run ${id} cannot be its own child; give that another id`)));
+  if (opensStart === true) {
+    open(life, startKeyOf(key));
+    run.starts = (run.starts ?? 0) + 1;
+    life.arrive(startKeyOf(key), { value: encodeValue("isDuplicate", known !== undefined) });
   }
-  const { run: child } = known ?? Life.start(all, name, input, context);
-  if (known === undefined) step.child = id;
+  const child = known ?? Life.start(all, { ...name, input }, context);
+  if (known === undefined) child.run.startedBy = run.token;
+  awaitChild(life, key, child, known === undefined);
+}
+
+/** Opens the step that waits for the outcome of another run. @param isOwn whether that is cancelled with this one */
+export function awaitChild(life: Life, key: string, { run: child }: Life, isOwn: boolean): void {
+  const step = open(life, key);
+  if (child.token === life.run.token) {
+    const mistake = new RangeError(`the run ${child.id} cannot be its own child; give that another id`);
+    return life.arrive(key, failureOf(mistake));
+  }
+  if (isOwn) step.child = child.id;
   if (child.outcome === undefined) (child.parents ??= []).push({ ...life.name, token: life.run.token, key });
   else life.arrive(key, { ...child.outcome });
 }
@@ -159,30 +217,54 @@ function backOff(life: Life, { key, error, backoffMs }: EventOf<"backoff">): voi
 
 function settle(life: Life, key: string, given: StepOutcome | undefined): void {
   const { run, context } = life;
-  const { startedAt, failures, lastError, outcome = given } = openStep(life, key);
-  const { value, error } = checked(outcome);
-  if (--run.openCount === 0) run.open = undefined;
-  else delete run.open?.[key];
-  if (given === undefined) life.acknowledge(key);
-  else run.sizeBytes += value.length;
-  run.journal.push(encodeEntry({ key, value, error, startedAt, endedAt: context.now, failures, lastError }));
+  const { startedAt, failures, lastError, timer, outcome = given } = openStep(life, key);
+  const checked = requireOutcome(outcome);
+  if (timer !== undefined) context.cancel(timer);
+  life.closeStep(key);
+  stopListening(life, key);
+  if (given !== undefined) run.sizeBytes += checked.value.length;
+  const times = { startedAt, endedAt: context.now };
+  run.journal.push(encodeEntry({ key, ...checked, signal: given?.signal, ...times, failures, lastError }));
 }
 
-function giveUp(life: Life, ending: Ending): void {
-  if (ending.type === "pause") life.pause(String(ending.error).slice(0, jobLimits.errorLength));
-  else if (ending.type === "end") {
-    if (ending.failedStep !== undefined) life.run.failedStep = ending.failedStep;
-    life.end(ending.outcome.error === undefined ? "completed" : "failed", checked(ending.outcome));
-  } else if (life.run.arrived === undefined) life.wait();
+function giveUp(life: Life, ending: Ending, { job, code, staysOn }: RunReport): void {
+  const { run } = life;
+  switch (ending.type) {
+    case "wait":
+      if (arrivalsOf(run).length === 0) life.wait();
+      return;
+    case "leave":
+      run.job = "";
+      return life.resume();
+    case "pause":
+      life.pause(String(ending.error).slice(0, jobLimits.errorLength));
+      break;
+    case "end":
+      end(life, ending, code);
+  }
+  if (staysOn === true && (run.state === "paused" || run.state === "failed")) run.job = job;
+}
+
+/** A clean-up whose step has failed is not done, so its run must stay in sight. */
+function end(life: Life, { outcome, failedSteps = [] }: Extract<Ending, { readonly type: "end" }>, code: string): void {
+  if (life.run.cancel !== undefined && failedSteps.length === 0)
+    return life.end("cancelled", cancelledOutcome(life.name));
+  if (outcome.error === undefined) return life.end("completed", requireOutcome(outcome));
+  life.run.failure = { steps: failedSteps, code };
+  life.end("failed", requireOutcome(outcome));
+}
+
+/** The limit that a run has passed, if any. */
+export function exceededLimitOf({ journal, openCount, starts = 0, sizeBytes }: StoredRun): string | undefined {
+  if (journal.length + openCount - starts > workflowLimits.steps) return `${workflowLimits.steps} steps`;
+  return sizeBytes > workflowLimits.runBytes ? `${workflowLimits.runBytes} bytes of results` : undefined;
 }
 
 function failIfTooLarge(life: Life): void {
-  const { journal, openCount, sizeBytes, id } = life.run;
-  const isTooLong = journal.length + openCount > workflowLimits.steps;
-  if (!isTooLong && sizeBytes <= workflowLimits.runBytes) return;
-  const limit = isTooLong ? `${workflowLimits.steps} steps` : `${workflowLimits.runBytes} bytes of results`;
+  const limit = exceededLimitOf(life.run);
+  if (limit === undefined) return;
   const advice = "divide its work among other runs, which it can start with run.start";
-  life.end("failed", failureOf(new RangeError(`the run ${id} has more than ${limit}; ${advice}`)));
+  life.end("failed", failureOf(new RangeError(`the run ${life.run.id} has more than ${limit}; ${advice}`)));
 }
 
 function openStep({ run }: Life, key: string): StoredStep {
@@ -191,7 +273,7 @@ function openStep({ run }: Life, key: string): StoredStep {
   return step;
 }
 
-function checked(outcome: StepOutcome | undefined): StepOutcome {
+function requireOutcome(outcome: StepOutcome | undefined): StepOutcome {
   if (typeof outcome?.value !== "string" || outcome.value.length > workflowLimits.valueBytes) {
     throw new TypeError("outcome: expected an encoded value");
   }

@@ -1,23 +1,28 @@
 /**
  * The state of the workflows, and the life of a run. It has a job while it is running, or while a paused one is tried again.
  *
- *     start --> running --> completed, failed or cancelled --> forgotten
+ *     start --> running --> completed or cancelled --> forgotten after keepMs
  *                ^   |
  *                |   v
- *           waiting or paused
+ *        waiting, paused or failed
  */
 import type { CommandContext } from "../defined/definition.ts";
 import { jobLimits, QueueFull, requireText } from "../jobs/limits.ts";
 import { defaultJobSettings, newJob } from "../jobs/new-job.ts";
 import { runQueueOf } from "../jobs/queue-state.ts";
 import { queues } from "../jobs/queues.ts";
-import type { FailedStep, OpenStep, RunName, RunState, StepOutcome } from "./journal.ts";
+import { partsOfKey } from "./journal.ts";
+import type { Checked, FailedStep, OpenStep, RunName, RunState, StepOutcome, StoredSignal } from "./journal.ts";
 import { defaultKeepMs, workflowLimits } from "./limits.ts";
 
-export interface StoredStep extends Omit<OpenStep, "key"> {
+export interface StoredStep extends Omit<OpenStep, "key" | "isListening"> {
   timer?: number | undefined;
   /** It has arrived, and is not in the journal yet. */
   outcome?: StepOutcome | undefined;
+  /** The place of that arrival among all news of the run. */
+  order?: number | undefined;
+  /** The signals of a wait for several. */
+  names?: readonly string[];
   /** The revision of the run that has opened it. */
   readonly revision: number;
   /** The id of the child that it has started. */
@@ -31,6 +36,11 @@ export interface StoredRun {
   readonly token: string;
   readonly group: number;
   readonly input: string;
+  checked?: Checked | undefined;
+  /** What the function gets, once a schema has run. Empty if that is the input itself. */
+  output?: string | undefined;
+  /** The token of the run whose child it is. */
+  startedBy?: string;
   readonly startedAt: number;
   endedAt?: number | undefined;
   state: RunState;
@@ -45,14 +55,24 @@ export interface StoredRun {
   /** By their keys. A map would be a sixth of a sleeping run. */
   open: Record<string, StoredStep> | undefined;
   openCount: number;
-  /** The open steps that have news, beginning with the oldest. */
+  /** How many of its open steps and entries are of the kind `start`. They do not count for the limit. */
+  starts?: number;
+  /** The open steps that have news, beginning with the oldest. Waits for signals are not among them. */
   arrived?: Set<string> | undefined;
-  signals?: { readonly name: string; readonly value: string }[] | undefined;
+  /** The waits that may take a signal or their timeout. */
+  listening?: Set<string> | undefined;
+  /** Those that it has not taken, beginning with the oldest. */
+  signals?: StoredSignal[] | undefined;
+  /** The number of its arrivals and signals so far. */
+  news?: number;
+  /** Set from a cancel on, with the children that a forced one must still reach. */
+  cancel?: { readonly children: readonly RunName[] };
   /** The steps of other runs that wait for its outcome. */
   parents?: (RunName & { readonly token: string; readonly key: string })[] | undefined;
   sizeBytes: number;
   outcome?: StepOutcome | undefined;
-  failedStep?: FailedStep | undefined;
+  /** Why it has failed, and under which version of the function. */
+  failure?: { readonly steps: readonly FailedStep[]; readonly code: string } | undefined;
   /** Why it is paused, and how often that has happened since an instance has started. */
   pause?: string | undefined;
   pauses?: number;
@@ -68,15 +88,24 @@ export interface StoredWorkflow {
   readonly counts: Record<RunState, number>;
   started: number;
   keepMs: number;
+  /** Each version of the function, with the one that was deployed when it came; empty for the first. */
+  codes: Map<string, string>;
+  /** The version of the instance that has started last. */
+  lastCode: string;
   /** The last runs that got news while an instance may have had them, and the number of all such events. */
   alerts: { readonly count: number; readonly ids: readonly string[] };
 }
 
 export type Workflows = Map<string, StoredWorkflow>;
-export type WorkflowContext = CommandContext<"due" | "resume" | "resumePaused" | "cancel" | "forget">;
+export type WorkflowContext = CommandContext<"due" | "resume" | "resumePaused" | "cancel" | "forget" | "keepAnew">;
 
 /** What the job of a run carries. Only the first has the input, so that a new run needs no load. */
-export type RunJob = readonly [id: string, input?: string];
+export type RunJob = readonly [id: string, input?: string, schema?: string | undefined];
+
+export interface NewRun extends RunName {
+  readonly input: string;
+  readonly checked?: Checked | undefined;
+}
 
 const groupSize = 250;
 const maxAlerts = 32;
@@ -93,8 +122,17 @@ export function newWorkflow(name: string): StoredWorkflow {
     failed: value(),
     cancelled: value(),
   });
-  const [groups, counts] = [byState(() => new Map<number, Set<string>>()), byState(() => 0)];
-  return { name, runs: new Map(), groups, counts, started: 0, keepMs: defaultKeepMs, alerts: { count: 0, ids: [] } };
+  return {
+    name,
+    runs: new Map(),
+    groups: byState(() => new Map<number, Set<string>>()),
+    counts: byState(() => 0),
+    started: 0,
+    keepMs: defaultKeepMs,
+    codes: new Map(),
+    lastCode: "",
+    alerts: { count: 0, ids: [] },
+  };
 }
 
 /** The number of runs that its workflow has started before it. Its token ends with that. */
@@ -113,6 +151,13 @@ export function workflowOf(all: Workflows, name: string): StoredWorkflow {
   const workflow = newWorkflow(name);
   all.set(name, workflow);
   return workflow;
+}
+
+/** @throws TypeError, RangeError */
+export function requireChecked({ schema, output }: Checked): Checked {
+  requireText("schema", schema);
+  if (output !== undefined) requireText("output", output, workflowLimits.valueBytes);
+  return { schema, output };
 }
 
 /** Moves one run between its states during one command, and keeps its job, its timer and the lists right. */
@@ -136,7 +181,7 @@ export class Life {
   }
 
   /** @throws RangeError, QueueFull */
-  static start(all: Workflows, name: RunName, input: string, context: WorkflowContext): Life {
+  static start(all: Workflows, { input, checked, ...name }: NewRun, context: WorkflowContext): Life {
     requireText("id", name.id, workflowLimits.idLength);
     requireText("input", input, workflowLimits.valueBytes);
     const workflow = workflowOf(all, name.workflow);
@@ -156,10 +201,12 @@ export class Life {
       openCount: 0,
       sizeBytes: 0,
     };
+    if (checked !== undefined) run.checked = requireChecked(checked);
     workflow.runs.set(run.id, run);
     const life = new Life(all, workflow, run, context);
     life.#list();
-    life.#addJob([run.id, input]);
+    // An input and its output may not fit into one job.
+    life.#addJob(checked?.output === undefined ? [run.id, input, checked?.schema] : [run.id]);
     return life;
   }
 
@@ -191,7 +238,7 @@ export class Life {
 
   wait(): void {
     this.enter("waiting");
-    [this.run.job, this.run.hold] = ["", 0];
+    this.run.job = "";
   }
 
   /** During a deploy, an old instance may pause a run after the last new one has started. So a timer tries it again, too. */
@@ -199,18 +246,22 @@ export class Life {
     const { run } = this;
     this.enter("paused");
     const { pauses = 0 } = run;
-    [run.job, run.pause, run.pauses] = ["", error, pauses + 1];
+    run.job = "";
+    run.pause = error;
+    run.pauses = pauses + 1;
     const delayMs = Math.min(resumeMs * 2 ** pauses, jobLimits.durationMs);
     this.#setTimer(this.context.after(delayMs).resume(this.name));
   }
 
-  /** A failed run keeps its open steps, because it may be retried. */
+  /** A failed run stays, with its open steps, until it is retried or removed. */
   end(state: "completed" | "failed" | "cancelled", outcome: StepOutcome): void {
     const { run, context } = this;
     this.enter(state);
-    [run.job, run.outcome, run.endedAt] = ["", outcome, context.now];
-    this.#setTimer(context.after(this.workflow.keepMs).forget(this.name));
-    if (state !== "failed") this.#closeSteps();
+    run.job = "";
+    run.outcome = outcome;
+    run.endedAt = context.now;
+    this.keep();
+    if (state !== "failed") this.closeSteps();
     if (run.parents === undefined) return;
     for (const name of run.parents) {
       const parent = Life.of(this.all, name, context);
@@ -219,8 +270,22 @@ export class Life {
     run.parents = undefined;
   }
 
+  /** When it is to be forgotten, by the present `keepMs`. */
+  get keptUntil(): number {
+    const { state, endedAt = Infinity } = this.run;
+    return state === "failed" ? Infinity : endedAt + this.workflow.keepMs;
+  }
+
+  /** Sets the timer that forgets an ended run. */
+  keep(): void {
+    const delayMs = this.keptUntil - this.context.now;
+    this.#setTimer(delayMs === Infinity ? undefined : this.context.after(delayMs).forget(this.name));
+  }
+
   forget(): void {
-    this.#closeSteps();
+    if (this.run.job !== "") this.alert();
+    this.#setTimer(undefined);
+    this.closeSteps();
     this.#unlist();
     this.workflow.runs.delete(this.run.id);
   }
@@ -230,9 +295,16 @@ export class Life {
     const step = this.run.open?.[key];
     if (step === undefined || step.outcome !== undefined) return;
     if (step.timer !== undefined) this.context.cancel(step.timer);
-    [step.timer, step.until, step.outcome] = [undefined, undefined, outcome];
+    step.timer = undefined;
+    step.until = undefined;
+    step.outcome = outcome;
+    step.order = this.nextOrder();
     this.run.sizeBytes += outcome?.value.length ?? 0;
-    (this.run.arrived ??= new Set()).add(key);
+    if (partsOfKey(key).kind !== "signal") (this.run.arrived ??= new Set()).add(key);
+  }
+
+  nextOrder(): number {
+    return (this.run.news = (this.run.news ?? 0) + 1);
   }
 
   /** The instance has acted on the news of a step. */
@@ -241,10 +313,14 @@ export class Life {
     if (arrived?.delete(key) === true && arrived.size === 0) this.run.arrived = undefined;
   }
 
-  /** The same for news that no report of the run has caused. */
+  /** Stores news that no report of the run has caused, and lets an instance act on it. */
   notify(key: string, outcome: StepOutcome | undefined): void {
     if (this.run.open?.[key] === undefined) return;
     this.arrive(key, outcome);
+    if (partsOfKey(key).kind !== "signal" || this.run.listening?.has(key) === true) this.wake();
+  }
+
+  wake(): void {
     if (this.run.job !== "") this.alert();
     else if (this.run.state === "waiting") this.resume();
   }
@@ -260,14 +336,24 @@ export class Life {
     const { run } = this;
     const id = `${run.token}.${run.jobs}`;
     this.context.machine(queues).add(newJob(runQueueOf(this.workflow.name), data, {}, () => id, jobSettings));
-    [run.job, run.jobs, run.hold] = [id, run.jobs + 1, 0];
+    run.job = id;
+    run.jobs += 1;
+    run.hold = 0;
   }
 
-  #closeSteps(): void {
+  closeStep(key: string): void {
+    this.acknowledge(key);
+    this.run.openCount -= 1;
+    if (this.run.openCount === 0) this.run.open = undefined;
+    else delete this.run.open?.[key];
+  }
+
+  /** Drops its open steps. Its signals stay, so that one can see what it has not taken. */
+  closeSteps(): void {
     const { run } = this;
     run.openCount = 0;
     for (const { timer } of Object.values(run.open ?? {})) if (timer !== undefined) this.context.cancel(timer);
-    for (const field of ["open", "arrived", "signals"] as const) if (run[field] !== undefined) run[field] = undefined;
+    for (const field of ["open", "arrived", "listening"] as const) if (run[field] !== undefined) run[field] = undefined;
   }
 
   #setTimer(timer: number | undefined): void {

@@ -2,7 +2,8 @@
  * An instance of a service, with the real runner of workflows. Its process may pause, close or end without a message, and the next
  * one may have other code. After the faults, it is deployed with code that fits all runs.
  */
-import { run, WorkflowRunner } from "@synod/client/internal/routines";
+import { WorkflowRunner } from "@synod/client/internal";
+import { run } from "@synod/client/internal/routines";
 import { defaultKeepMs } from "@synod/machines/internal";
 import type { Address, ServiceMessage } from "@synod/protocol";
 import { JobCaller, type JobCallerOptions } from "../jobs/job-caller.ts";
@@ -67,6 +68,7 @@ export class WorkflowInstance extends JobCaller {
       { ...link, leaseMs: this.isFinishing ? undefined : shortLeaseMs },
       {
         name: workflowName,
+        code: version,
         // Only starters and runs give the inputs.
         perform: (own, plan) => errand(own, plan as Plan, service),
         concurrency: this.isFinishing ? 100 : randomness.pick([1, 3, 100]),
