@@ -68,6 +68,30 @@ describe("a schema", () => {
     expect(await deploy(["card", "voucher"]).result(id)).toEqual(sent);
   });
 
+  test.each(["input", "signal"])("of older code pauses a run that has got a new %s already", async (newer) => {
+    await using cluster = testCluster();
+    const perform = async (run: Run, way: string) => [way, await run.waitFor("way"), await run.sleep(1000)];
+    const deploy = (ways: string[]) => {
+      const way = z.enum(ways).transform((name) => name.toUpperCase());
+      return cluster.workflow("flow", perform, { input: way, signals: { way }, ...quiet });
+    };
+    const sent = newer === "input" ? ["voucher", "card"] : ["card", "voucher"];
+    const old = deploy(["card"]);
+    await cluster.advance(0);
+    await old.close();
+    const flow = deploy(["card", "voucher"]);
+    const { id, result } = await flow.start(sent[0]);
+    await flow.signal(id, "way", sent[1]);
+    await cluster.advance(0);
+    await flow.close();
+    const rolledBack = deploy(["card"]);
+    await cluster.advance(1000);
+    expect((await flow.get(id))?.state).toBe("paused");
+    await rolledBack.close();
+    deploy(["card", "voucher"]);
+    expect((await result()).join("")).toBe(sent.join("").toUpperCase());
+  });
+
   test("whose output cannot be stored is refused at the start", async () => {
     await using cluster = testCluster();
     const flow = cluster.workflow("flow", () => 1, { input: z.string().transform((text) => new URL(text)) });

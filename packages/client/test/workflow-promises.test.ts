@@ -142,7 +142,7 @@ describe("of two things that have happened, the earlier wins", () => {
 
 describe("a helper that fails before it is awaited", () => {
   const viaStep = async (run: Run) => void (await run.step("mail", refuse));
-  const byItself = async (run: Run) => (await run.step("mail", () => 1), await 0, refuse());
+  const byItself = async (run: Run) => (await run.step("mail", () => 1), await (0 as unknown), refuse());
 
   test.each([viaStep, byItself])("reaches the catch", async (notify) => {
     await using cluster = testCluster();

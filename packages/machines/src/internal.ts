@@ -55,6 +55,7 @@ export * from "./workflows/journal.ts";
 export * from "./workflows/limits.ts";
 export type { RunList, RunPage, RunSummary } from "./workflows/reads.ts";
 export { makesRoom } from "./workflows/reports.ts";
+export type { Lineage } from "./workflows/deploys.ts";
 export { cancelledError } from "./workflows/cancel.ts";
 export { runQueueOf } from "./jobs/queue-state.ts";
 export type { RunJob } from "./workflows/run-state.ts";

@@ -4,7 +4,7 @@
  * that it may depend on.
  */
 import { CallAborted, cancelledError, decodeData, decodeEntry, makesRoom, messageOf } from "@synod/machines/internal";
-import { partsOfKey, sizeOfStep, workflowLimits, workflows } from "@synod/machines/internal";
+import { inputKey, partsOfKey, sizeOfStep, workflowLimits, workflows } from "@synod/machines/internal";
 import type { Ending, Receipt, RunPage, RunReport, StepEvent, StepOutcome, TakenJob } from "@synod/machines/internal";
 import { pause } from "../base/pause.ts";
 import { run, Wait, type Routine } from "../base/routine.ts";
@@ -14,7 +14,7 @@ import { beginAttempt, type Attempt, type AttemptEnd } from "./attempt.ts";
 import type { History, Replay } from "./replay.ts";
 import { performRun } from "./run.ts";
 import type { Definition } from "./types.ts";
-import { outputFor } from "./values.ts";
+import { outputFor, type Sent } from "./values.ts";
 
 export type LoadedRun = Omit<RunPage, "state" | "startedAt" | "endedAt" | "job" | "next">;
 
@@ -131,9 +131,11 @@ export class Execution {
   /** Undefined if the schema refuses it. */
   *#input(): Routine<string | undefined> {
     const { input: schema } = this.#instance.definition;
-    const { id, input, checked, output } = this.#run;
-    if (output !== undefined || schema === undefined) return output || input;
-    return yield* this.#replay.accept(outputFor(schema, { value: input, checked }, `the run ${id}`));
+    const { id, input, checked, checkedBy, output } = this.#run;
+    const check = (sent: Sent): Promise<string> | undefined => schema && outputFor(schema, sent, `the run ${id}`);
+    const accepted = yield* this.#replay.accept({ value: input, checked, checkedBy, output }, check);
+    if (accepted?.isNew === true) this.#replay.events.push({ type: "output", key: inputKey, value: accepted.value });
+    return accepted?.value;
   }
 
   *#goOn(): Routine<Receipt["status"]> {

@@ -2,7 +2,7 @@
  * Gives a workflow's function its outcomes: first those of the journal, and then new ones. It gets one in each turn, and may use
  * `run` only during the microtasks of that turn. So what it does depends only on the order of the journal.
  */
-import { cancelKey, encodeValue, failureOf, inputKey, messageOf, partsOfKey } from "@synod/machines/internal";
+import { cancelKey, encodeValue, failureOf, messageOf, partsOfKey } from "@synod/machines/internal";
 import { startKeyOf, stepKeyOf } from "@synod/machines/internal";
 import type { Arrival, Ask, Checked, Ending, ErrorClasses, OpenStep } from "@synod/machines/internal";
 import type { StepEvent, StepOutcome } from "@synod/machines/internal";
@@ -11,7 +11,7 @@ import { answerTo, resultOf, type Routine } from "../base/routine.ts";
 import type { StepCode } from "./attempt.ts";
 import { failedChildrenIn, Failures, partsOf } from "./failures.ts";
 import { PromiseGraph } from "./promise-graph.ts";
-import { valueOf } from "./values.ts";
+import { valueOf, type Sent } from "./values.ts";
 
 /** What the function asks of `run`. */
 export interface Question {
@@ -20,7 +20,7 @@ export interface Question {
   /** Returns what the function gets, or throws it. */
   readonly read: (outcome: StepOutcome) => unknown;
   /** The output of the schema of a signal; undefined if it has none. */
-  readonly check?: (outcome: StepOutcome, checked: Checked | undefined) => Promise<string> | undefined;
+  readonly check?: (sent: Sent, signal: string | undefined) => Promise<string> | undefined;
   readonly code?: StepCode;
 }
 
@@ -42,8 +42,9 @@ export interface History {
 export interface ReplayHost {
   readonly errors: ErrorClasses | undefined;
   readonly soon: (run: () => void) => void;
-  /** Whether this code is newer than the one that has taken a change, and so may have deleted its condition. */
-  readonly isNewerThan: (code: string) => boolean;
+  /** Whether this code has followed the one that has taken a change, and so may have deleted its condition. */
+  readonly follows: (code: string) => boolean;
+  readonly isOlderThan: (code: string) => boolean;
   readonly cancelled: () => Error;
 }
 
@@ -117,7 +118,7 @@ export class Replay {
       const { key } = entry;
       const { kind } = partsOfKey(key);
       if (kind === "changed") {
-        if (this.#unasked.delete(key) && !this.#host.isNewerThan(entry.value)) return this.#lack(key);
+        if (this.#unasked.delete(key) && !this.#host.follows(entry.value)) return this.#lack(key);
       } else if (this.ending !== undefined) return this.#diverge(key);
       else if (kind === "cancel") yield* this.#throwCancel();
       else if (this.pending.has(key)) yield* this.#give(key, entry);
@@ -127,13 +128,20 @@ export class Replay {
     if (unasked !== undefined) this.#diverge(unasked);
   }
 
-  /** Resolves with the output of a schema, which is then stored. Pauses the run if the schema refuses the value. */
-  *accept(output: Promise<string>, before?: StepEvent, key = inputKey): Routine<string | undefined> {
+  /**
+   * What the function gets for an input or signal. `isNew` says that a schema has just made it, so that it must be stored. A stored
+   * output stays, but code from before it must still accept what was sent. Otherwise the run is paused, and it returns undefined.
+   */
+  *accept(
+    { checkedBy, output, ...sent }: Sent & Partial<Readonly<Record<"checkedBy" | "output", string | undefined>>>,
+    check: (sent: Sent) => Promise<string> | undefined,
+  ): Routine<{ readonly value: string; readonly isNew: boolean } | undefined> {
+    const stored = { value: output ?? sent.value, isNew: false };
+    const checking = checkedBy === undefined || this.#host.isOlderThan(checkedBy) ? check(sent) : undefined;
+    if (checking === undefined) return stored;
     try {
-      const value = yield* resultOf(output);
-      if (before !== undefined) this.events.push(before);
-      this.events.push({ type: "output", key, value });
-      return value;
+      const value = yield* resultOf(checking);
+      return checkedBy === undefined ? { value, isNew: true } : stored;
     } catch (failure) {
       this.pause(`${messageOf(failure)}; deploy code whose schema accepts it`);
       return undefined;
@@ -279,10 +287,15 @@ export class Replay {
   *#give(key: string, given: StepOutcome, event?: StepEvent, checked?: Checked): Routine<void> {
     const pending = this.pending.get(key);
     if (pending === undefined) return;
-    const output = given.isChecked === true || given.value === "" ? undefined : pending.check?.(given, checked);
-    const value = output === undefined ? given.value : yield* this.accept(output, event, key);
-    if (value === undefined) return;
-    if (output === undefined && event !== undefined) this.events.push(event);
+    const stored = { value: given.sent ?? given.value, checked, checkedBy: given.checkedBy, output: given.value };
+    const isTimeout = given.value === "";
+    const accepted = yield* this.accept(stored, (sent) =>
+      isTimeout ? undefined : pending.check?.(sent, given.signal),
+    );
+    if (accepted === undefined) return;
+    const { value } = accepted;
+    if (event !== undefined) this.events.push(event);
+    if (accepted.isNew) this.events.push({ type: "output", key, value });
     this.pending.delete(key);
     this.#waits.delete(key);
     let act: () => void;

@@ -108,9 +108,9 @@ function waitFor(
   return {
     name,
     ask: { type: "signal", timeoutMs, names: isSeveral ? names : undefined },
-    check({ signal = name, value }, checked) {
+    check(sent, signal = name) {
       const schema = schemaOfSignal(signals, signal);
-      return schema && outputFor(schema, { value, checked }, `the signal ${signal}`);
+      return schema && outputFor(schema, sent, `the signal ${signal}`);
     },
     read(outcome) {
       const isTimedOut = outcome.value === "";

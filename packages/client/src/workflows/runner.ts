@@ -1,6 +1,6 @@
 /** The part of an instance that works on the runs of one workflow. It takes their jobs as any worker does. */
 import { cancelledError, decodeData, runQueueOf, workflows } from "@synod/machines/internal";
-import type { RunJob, RunPage, TakenJob } from "@synod/machines/internal";
+import type { Lineage, RunJob, RunPage, TakenJob } from "@synod/machines/internal";
 import { pause } from "../base/pause.ts";
 import { run, type Routine } from "../base/routine.ts";
 import { Closed } from "../errors.ts";
@@ -20,8 +20,7 @@ export class WorkflowRunner {
   readonly #definition: Definition;
   /** It begins when the instance has joined. */
   #loop: WorkerLoop | undefined;
-  /** The versions of the function that this one follows. */
-  #predecessors: readonly string[] = [];
+  #lineage: Lineage = { earlier: [], predecessors: [] };
   /** With the ids of their runs. */
   readonly #executions = new Map<Execution, string>();
   readonly #waiting: WaitingReplays;
@@ -87,12 +86,13 @@ export class WorkflowRunner {
   }
 
   #newReplay(id: string): Replay {
-    const { name: workflow, errors } = this.#definition;
+    const { name: workflow, errors, code: own } = this.#definition;
     return new Replay({
       errors,
       soon: this.#link.soon,
       // Version 1 of the machine has not noted which code took a change.
-      isNewerThan: (code) => code === "" || this.#predecessors.includes(code),
+      follows: (code) => code === "" || this.#lineage.predecessors.includes(code),
+      isOlderThan: (code) => code !== own && !this.#lineage.earlier.includes(code),
       cancelled: () => cancelledError({ workflow, id }),
     });
   }
@@ -133,7 +133,7 @@ export class WorkflowRunner {
     while (!signal.aborted) {
       try {
         if (this.#loop === undefined) {
-          this.#predecessors = yield* command(this.#link, workflows, "join", { workflow, keepMs, code }, signal);
+          this.#lineage = yield* command(this.#link, workflows, "join", { workflow, keepMs, code }, signal);
           if (signal.aborted) return;
           this.#loop = this.#newLoop();
         }

@@ -3,7 +3,7 @@ import { decodeData, encodeValue, errorFrom, outputOf } from "@synod/machines/in
 import type { Checked, ErrorClasses, StandardSchema, StepOutcome } from "@synod/machines/internal";
 import { createHash, randomUUID } from "node:crypto";
 import { withoutContext } from "../base/async-context.ts";
-import type { SignalSchemas } from "./types.ts";
+import type { Definition, SignalSchemas } from "./types.ts";
 
 /** An input or a signal as its sender has stored it. */
 export interface Sent {
@@ -42,7 +42,12 @@ export function schemaOfSignal(signals: SignalSchemas | undefined, name: string)
   throw new TypeError(`there is no signal ${name}; expected one of ${Object.keys(signals).join(", ")}`);
 }
 
-export function hashOf(text: string): string {
+/** Tells a workflow from its other versions, by the text of its function and by what its schemas say of themselves. */
+export function codeOf(perform: Definition["perform"], schemas: readonly (StandardSchema | undefined)[]): string {
+  return hashOf([String(perform), ...schemas.map((schema) => schema && descriptionOf(schema))].join("\n"));
+}
+
+function hashOf(text: string): string {
   return createHash("sha256").update(text).digest("base64url").slice(0, 12);
 }
 

@@ -22,7 +22,7 @@ import { closeDeadlineOf, reporterOf, requireFunction, type CloseOptions } from 
 import type { ClientOf } from "../machines/types.ts";
 import { loadRun } from "./load.ts";
 import type { Definition, InputAnd, Run, SignalSchemas, StartedRun, WorkflowOptions } from "./types.ts";
-import { check, hashOf, schemaOfSignal, valueOf } from "./values.ts";
+import { check, codeOf, schemaOfSignal, valueOf } from "./values.ts";
 
 export interface StartOptions extends CallOptions {
   /** Nothing is started if the workflow has a run with this id. So a call with an id can be repeated after a timeout. */
@@ -109,7 +109,8 @@ export function definitionOf(name: string, perform: Definition["perform"], optio
     throw new TypeError(`${each}: expected a Standard Schema; for Effect, use Schema.toStandardSchemaV1`);
   }
   const onError = reporterOf(`the workflow ${name}`, options.onError);
-  return { name, perform, code: hashOf(String(perform)), input, signals, errors, concurrency, keepMs, onError };
+  const code = codeOf(perform, [input, ...Object.values(signals ?? {})]);
+  return { name, perform, code, input, signals, errors, concurrency, keepMs, onError };
 }
 
 export class Workflow<

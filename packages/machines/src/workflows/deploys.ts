@@ -9,12 +9,19 @@ interface Page {
   readonly from: number;
 }
 
-/** Returns the versions of the function whose changes this code may have made permanent. */
+/** The place of an instance's code among the versions of its function. */
+export interface Lineage {
+  /** The versions that were first deployed before it. */
+  readonly earlier: readonly string[];
+  /** Those that it has followed, and whose changes it may therefore have made permanent. */
+  readonly predecessors: readonly string[];
+}
+
 export function join(
   all: Workflows,
   { workflow: name, keepMs, code }: { readonly workflow: string; readonly keepMs: number; readonly code: string },
   context: WorkflowContext,
-): string[] {
+): Lineage {
   requireWhole("keepMs", keepMs, 0);
   requireText("code", code);
   const workflow = workflowOf(all, name);
@@ -25,7 +32,8 @@ export function join(
   // Its code may fit the paused runs.
   resumePaused(all, { workflow: name, from: 0 }, context);
   noteCode(workflow, code);
-  return predecessorsOf(workflow, code);
+  const codes = [...workflow.codes.keys()];
+  return { earlier: codes.slice(0, codes.indexOf(code)), predecessors: predecessorsOf(workflow, code) };
 }
 
 /** A version keeps the place of its first deploy. So a rollback does not make it newer, and neither does a fix on top of that. */

@@ -26,8 +26,9 @@ export interface StepOutcome {
   readonly error?: string | undefined;
   /** The name of the signal that a wait for several has taken. */
   readonly signal?: string | undefined;
-  /** Whether the value is the output of a schema, which must not run again. */
-  readonly isChecked?: boolean | undefined;
+  /** Set if the value is the output of a schema: the code that has run it, and what was sent if that differs. */
+  readonly checkedBy?: string | undefined;
+  readonly sent?: string | undefined;
 }
 
 /** What the schema of a sender has made of an input or signal. An instance with the same schema need not run it again. */

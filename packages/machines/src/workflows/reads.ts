@@ -24,7 +24,7 @@ export interface WorkflowSummary {
 export interface RunPage
   extends
     RunSummary,
-    Readonly<Pick<StoredRun, "token" | "job" | "revision" | "input" | "checked" | "output" | "outcome">> {
+    Readonly<Pick<StoredRun, "token" | "job" | "revision" | "input" | "checked" | "checkedBy" | "output" | "outcome">> {
   readonly isCancelling: boolean;
   /** See `decodeEntry`. */
   readonly journal: readonly string[];
@@ -57,7 +57,7 @@ export function read(all: Workflows, { workflow, id, from }: RunName & { readonl
     else if (step !== undefined) open.push(shown(run, ...step));
     sizeBytes += sizeOfStep(step?.[0] ?? "", entry);
   }
-  const { token, job, revision, input, checked, output, outcome } = run;
+  const { token, job, revision, input, checked, checkedBy, output, outcome } = run;
   const isLast = position >= end;
   return {
     ...summaryOf(run),
@@ -66,6 +66,7 @@ export function read(all: Workflows, { workflow, id, from }: RunName & { readonl
     revision,
     input,
     checked,
+    checkedBy,
     output,
     outcome,
     isCancelling: run.cancel !== undefined,

@@ -95,7 +95,7 @@ function apply(life: Life, event: StepEvent, { code }: RunReport): void {
     case "take":
       return take(life, event);
     case "output":
-      return storeOutput(life, event);
+      return storeOutput(life, event, code);
     case "call":
       open(life, key);
       return life.arrive(key, call(life, event));
@@ -157,10 +157,11 @@ function take(life: Life, { key, order }: EventOf<"take">): void {
   settle(life, key, { value: signal.value, signal: step.names && signal.name });
 }
 
-function storeOutput({ run }: Life, { key, value }: EventOf<"output">): void {
+function storeOutput({ run }: Life, { key, value }: EventOf<"output">, checkedBy: string): void {
   requireText("output", value, workflowLimits.valueBytes);
   if (key === inputKey) {
-    run.output = value === run.input ? "" : value;
+    if (value !== run.input) run.output = value;
+    run.checkedBy = checkedBy;
     run.checked = undefined;
     return;
   }
@@ -168,8 +169,9 @@ function storeOutput({ run }: Life, { key, value }: EventOf<"output">): void {
   const stored = run.journal[index];
   if (stored === undefined) throw new RangeError(`the run ${run.id} has not taken ${key}`);
   const entry = decodeEntry(stored);
-  run.journal[index] = encodeEntry({ ...entry, value, isChecked: true });
-  run.sizeBytes += value.length - entry.value.length;
+  const sent = value === entry.value ? undefined : entry.value;
+  run.journal[index] = encodeEntry({ ...entry, value, sent, checkedBy });
+  if (sent !== undefined) run.sizeBytes += value.length;
 }
 
 function call({ context }: Life, { machine, version, command, input }: EventOf<"call">): StepOutcome {

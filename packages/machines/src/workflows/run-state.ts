@@ -37,7 +37,8 @@ export interface StoredRun {
   readonly group: number;
   readonly input: string;
   checked?: Checked | undefined;
-  /** What the function gets, once a schema has run. Empty if that is the input itself. */
+  /** The code whose schema has accepted the input, and the output of that schema if it differs. */
+  checkedBy?: string | undefined;
   output?: string | undefined;
   /** The token of the run whose child it is. */
   startedBy?: string;
