@@ -113,6 +113,9 @@ export function definitionOf(name: string, perform: Definition["perform"], optio
   return { name, perform, code, input, signals, errors, concurrency, keepMs, onError };
 }
 
+/** The key of a method that only the engine for Effect uses. */
+export const lastResult = Symbol("lastResult");
+
 export class Workflow<
   Input = unknown,
   Result = unknown,
@@ -235,6 +238,17 @@ export class Workflow<
   async close(options?: CloseOptions): Promise<void> {
     const deadlineMs = closeDeadlineOf(options);
     await this.#close?.(deadlineMs);
+  }
+
+  /** @hidden The result of the last step with this name that has succeeded. */
+  async [lastResult](id: string, step: string, options?: QueryOptions): Promise<unknown> {
+    const name = this.#named(id);
+    const run = await promiseOf(loadRun((from) => resultOf(this.#client.read({ ...name, from }, options))));
+    const last = run?.journal.map(decodeEntry).findLast(({ key, error }) => {
+      const parts = partsOfKey(key);
+      return parts.kind === "step" && parts.name === step && error === undefined;
+    });
+    return last && valueOf(last);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

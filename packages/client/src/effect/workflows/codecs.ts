@@ -1,4 +1,5 @@
 /** The JSON in which payloads and exits are stored. */
+import type * as Cause from "effect/Cause";
 import * as Effect from "effect/Effect";
 import type * as Exit from "effect/Exit";
 import * as Schema from "effect/Schema";
@@ -25,6 +26,8 @@ function codecOf<Value>(schema: Schema.Top): JsonCodec<Value> {
 /** Effect has encoded the values and errors of activities, and also the defects of deferreds. */
 export const activityExit = codecOf<AnyExit>(Schema.Exit(Schema.Unknown, Schema.Unknown, Schema.Defect()));
 export const deferredExit = codecOf<AnyExit>(Schema.Exit(Schema.Unknown, Schema.Unknown, Schema.Unknown));
+/** Why an execution with SuspendOnFailure has failed. */
+export const suspensionCause = codecOf<Cause.Cause<never>>(Schema.Cause(Schema.Never, Schema.Defect()));
 
 export const payloadOf = onceEach((workflow) => codecOf<object>(workflow.payloadSchema));
 export const exitOf = onceEach((workflow) =>

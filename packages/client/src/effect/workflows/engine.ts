@@ -1,20 +1,25 @@
 /** Effect's WorkflowEngine on Synod's workflows. Each execution is a run, with the execution's id. */
-import { RunCancelled, RunNotFound } from "@synod/machines/internal";
+import { RunCancelled } from "@synod/machines/internal";
 import * as Duration from "effect/Duration";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as FiberSet from "effect/FiberSet";
 import * as Layer from "effect/Layer";
 import * as Option from "effect/Option";
-import * as Schedule from "effect/Schedule";
+import * as RcRef from "effect/RcRef";
+import type * as Scope from "effect/Scope";
 import * as Workflow from "effect/workflow/Workflow";
-import { makeUnsafe, WorkflowEngine, type Encoded } from "effect/workflow/WorkflowEngine";
+import { makeUnsafe, WorkflowEngine, WorkflowInstance, type Encoded } from "effect/workflow/WorkflowEngine";
+import { addAbortListener } from "node:events";
 import { requireKnown } from "../../base/known-options.ts";
-import { NoQuorum, Overloaded, SessionExpired, Timeout } from "../../errors.ts";
-import type { Run, WorkflowOptions } from "../../workflows/types.ts";
+import type { EngineRun, Run, WorkflowOptions } from "../../workflows/types.ts";
+import { lastResult } from "../../workflows/workflow.ts";
 import type { WorkflowOf } from "../../workflows/workflow.ts";
-import { deferredExit, exitOf, payloadOf } from "./codecs.ts";
-import { eventSignal, History, type Event } from "./history.ts";
+import { patiently, send, type HasWorkflows } from "./calls.ts";
+import { CancelledPasses } from "./cancelled-passes.ts";
+import { deferredExit, exitOf, payloadOf, suspensionCause } from "./codecs.ts";
+import { EarlyDeferreds, eventOf } from "./early-deferreds.ts";
+import { History, passStep, type Event, type PassEnd } from "./history.ts";
 import { CurrentPass, Pass } from "./pass.ts";
 
 export type WorkflowEngineOptions = Pick<WorkflowOptions, "concurrency" | "keepMs" | "onError">;
@@ -27,31 +32,40 @@ export function workflowEngineLayer(
   options: WorkflowEngineOptions = {},
 ): Layer.Layer<WorkflowEngine> {
   requireKnown("workflowEngineLayer", options, { concurrency: true, keepMs: true, onError: true });
-  return Layer.sync(WorkflowEngine, () => engineOf(cluster, options));
+  return Layer.effect(
+    WorkflowEngine,
+    Effect.gen(function* () {
+      const early = new EarlyDeferreds(cluster);
+      const keeper = yield* RcRef.make({ acquire: early.work(options) });
+      return engineOf(cluster, options, early, RcRef.get(keeper));
+    }),
+  );
 }
 
+/** @param keepEarly works on early deferreds as long as any of its scopes is open */
 function engineOf(
-  cluster: { readonly workflow: WorkflowOf },
+  cluster: HasWorkflows,
   options: WorkflowEngineOptions,
+  early: EarlyDeferreds,
+  keepEarly: Effect.Effect<unknown, never, Scope.Scope>,
 ): WorkflowEngine["Service"] {
-  const send = (workflow: string, id: string, event: Event): Effect.Effect<unknown, unknown> =>
-    patiently((signal) => cluster.workflow(workflow).signal(id, eventSignal, event, { signal }));
   const order = (type: "interrupt" | "interruptUnsafe" | "resume") => (workflow: Workflow.Any, id: string) =>
-    send(workflow._tag, id, { type }).pipe(
-      Effect.catch((failure) => (failure instanceof RunNotFound ? Effect.void : Effect.die(failure))),
-      Effect.asVoid,
-    );
+    Effect.asVoid(send(cluster, workflow._tag, id, { type }));
   const awaited = (workflow: Workflow.Any, id: string): Effect.Effect<Result> =>
     completed(workflow, (signal) => cluster.workflow(workflow._tag).result(id, { signal }));
 
   const execute = Effect.fnUntraced(function* (...[workflow, call]: Parameters<Encoded["execute"]>) {
-    const [id, parent, payload] = [
-      call.executionId,
-      yield* CurrentPass,
-      yield* payloadOf(workflow).encode(call.payload),
-    ];
-    if (parent === undefined) {
-      yield* Effect.orDie(patiently((signal) => cluster.workflow(workflow._tag).start(payload, { id, signal })));
+    const id = call.executionId;
+    const parent = yield* CurrentPass;
+    const payload = yield* payloadOf(workflow).encode(call.payload);
+    const start = patiently((signal) => cluster.workflow(workflow._tag).start(payload, { id, signal }));
+    if (parent !== undefined && call.detached === true) {
+      // Without the event, a pass would start the child again when the cluster has forgotten it.
+      if (!parent.history.detached.has(id)) yield* Effect.andThen(start, parent.record({ type: "detached", id }));
+      return undefined;
+    }
+    if (parent === undefined || parent.isOver) {
+      yield* start;
       return call.discard ? undefined : yield* awaited(workflow, id);
     }
     if (!parent.history.children.has(id)) yield* parent.record({ type: "child", workflow: workflow._tag, id, payload });
@@ -63,15 +77,37 @@ function engineOf(
   const engine: WorkflowEngine["Service"] = makeUnsafe({
     register: Effect.fnUntraced(function* (workflow, body) {
       const runPromise = yield* FiberSet.makeRuntimePromise();
-      const perform = (run: Run, payload: unknown): Promise<unknown> => {
+      const cancelled = new CancelledPasses();
+      const perform = (given: Run, payload: unknown): Promise<unknown> => {
+        // The function of every workflow gets this type.
+        const run = given as EngineRun;
         const history = new History(run, (name) => cluster.workflow(name));
         const effect = Effect.flatMap(payloadOf(workflow).decode(payload), (decoded) => body(decoded, run.id));
+        const signal = (event: Event): Effect.Effect<unknown> => send(cluster, workflow._tag, run.id, event);
         return history.follow((outbox, lost) => {
-          const pass = new Pass(workflow, run.id, history, outbox);
-          lost.addEventListener("abort", () => pass.abandon());
-          return runPromise(Effect.provideService(pass.perform(effect), WorkflowEngine, engine));
+          const pass = new Pass(WorkflowInstance.initial(workflow, run.id), history, outbox, signal);
+          const unstored =
+            history.interrupt === undefined ? Effect.succeed([]) : Effect.promise(() => cancelled.take(run.id));
+          const end = runPromise(
+            unstored.pipe(
+              Effect.flatMap((events) => Effect.forEach(events, (event) => pass.record(event))),
+              Effect.andThen(pass.perform(effect)),
+              Effect.provideService(WorkflowEngine, engine),
+            ),
+          );
+          lost.addEventListener("abort", () => {
+            if (lost.reason instanceof RunCancelled)
+              cancelled.add(
+                run.id,
+                Promise.allSettled([end]).then(() => outbox.unconfirmed),
+              );
+            pass.abandon();
+          });
+          const closing = addAbortListener(run.closing, () => pass.close());
+          return end.finally(() => closing[Symbol.dispose]());
         });
       };
+      yield* keepEarly;
       yield* Effect.acquireRelease(
         Effect.sync(() => cluster.workflow(workflow._tag, perform, options)),
         (defined) => Effect.promise(() => defined.close()),
@@ -80,25 +116,40 @@ function engineOf(
     // It returns no result exactly with `discard`.
     execute: execute as Encoded["execute"],
     poll: Effect.fnUntraced(function* (workflow, id) {
-      const run = yield* Effect.orDie(patiently((signal) => cluster.workflow(workflow._tag).get(id, { signal })));
+      const runs = cluster.workflow(workflow._tag);
+      const run = yield* patiently((signal) => runs.get(id, { signal }));
       if (run?.endedAt !== undefined) return Option.some(yield* awaited(workflow, id));
-      return run?.state === "waiting" ? Option.some(new Workflow.Suspended({})) : Option.none();
+      if (run?.state !== "waiting") return Option.none();
+      // The step has returned this type.
+      const end = (yield* patiently((signal) => runs[lastResult](id, passStep, { signal }))) as PassEnd | undefined;
+      if (end?.type !== "failed") return Option.some(new Workflow.Suspended({}));
+      const cause = end.cause === undefined ? undefined : yield* suspensionCause.decode(end.cause);
+      return Option.some(new Workflow.Suspended({ failed: true, cause }));
     }),
     interrupt: order("interrupt"),
     interruptUnsafe: order("interruptUnsafe"),
-    resume: order("resume"),
+    resume: Effect.fnUntraced(function* (workflow, id) {
+      // A defect that the workflow does not capture has failed the run.
+      yield* patiently((signal) => cluster.workflow(workflow._tag).retry(id, { signal }));
+      yield* order("resume")(workflow, id);
+    }),
     activityExecute: (activity, attempt) => Effect.flatMap(requirePass, (pass) => pass.activity(activity, attempt)),
     deferredResult: Effect.fnUntraced(function* ({ name }) {
-      const { deferreds } = (yield* requirePass).history;
-      return deferreds.has(name) ? Option.some(yield* deferredExit.decode(deferreds.get(name))) : Option.none();
+      const pass = yield* requirePass;
+      const { deferreds, clocks } = pass.history;
+      if (!deferreds.has(name) && !clocks.has(name)) {
+        const found = yield* early.find({ workflow: pass.instance.workflow._tag, id: pass.instance.executionId, name });
+        if (found !== undefined) yield* pass.record(eventOf(found));
+      }
+      if (deferreds.has(name)) return Option.some(yield* deferredExit.decode(deferreds.get(name)));
+      pass.missed.add(name);
+      return Option.none();
     }),
-    deferredDone: Effect.fnUntraced(function* ({ workflowName, executionId, deferredName: name, exit }) {
-      const [pass, event] = [
-        yield* CurrentPass,
-        { type: "deferred", name, exit: yield* deferredExit.encode(exit) } as const,
-      ];
-      if (pass?.instance.executionId !== executionId) yield* Effect.orDie(send(workflowName, executionId, event));
-      else if (!pass.history.deferreds.has(name)) yield* pass.record(event);
+    deferredDone: Effect.fnUntraced(function* ({ workflowName: workflow, executionId: id, deferredName: name, exit }) {
+      const pass = yield* CurrentPass;
+      const completion = { workflow, id, name, exit: yield* deferredExit.encode(exit) };
+      if (pass?.instance.executionId !== id) yield* early.deliver(completion);
+      else if (!pass.history.deferreds.has(name)) yield* pass.record(eventOf(yield* early.first(completion)));
     }),
     scheduleClock: Effect.fnUntraced(function* (_, { clock: { deferred, duration } }) {
       const [pass, { name }] = [yield* requirePass, deferred];
@@ -121,12 +172,4 @@ function completed(workflow: Workflow.Any, result: (signal: AbortSignal) => Prom
     onSuccess: (json) => exitOf(workflow).decode(json),
     onFailure: (failure) => Effect.succeed(failure instanceof RunCancelled ? Exit.interrupt() : Exit.die(failure)),
   }).pipe(Effect.map((exit) => new Workflow.Complete({ exit })));
-}
-
-/** The calls of an engine have no errors in their types, and may all be repeated. So they wait for the end of an outage. */
-function patiently<Answer>(call: (signal: AbortSignal) => Promise<Answer>): Effect.Effect<Answer, unknown> {
-  return Effect.retry(Effect.tryPromise({ try: call, catch: (failure) => failure }), {
-    while: (failure) => [NoQuorum, Timeout, Overloaded, SessionExpired].some((each) => failure instanceof each),
-    schedule: Schedule.spaced("1 second"),
-  });
 }

@@ -1,22 +1,30 @@
 /** Hands items from fibers to one taker. Each fiber waits until its item is confirmed, which bounds their number. */
 export class Outbox<Item> {
-  readonly #waiting: { readonly item: Item; readonly confirm: () => void }[] = [];
-  #confirmLast: (() => void) | undefined;
+  readonly #unconfirmed: { readonly item: Item; readonly confirm: () => void }[] = [];
+  #isFirstTaken = false;
   #changed = Promise.withResolvers<void>();
   #isClosed = false;
 
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  get unconfirmed(): Item[] {
+    return this.#unconfirmed.map(({ item }) => item);
+  }
+
   put(item: Item, confirm: () => void): void {
-    this.#waiting.push({ item, confirm });
+    this.#unconfirmed.push({ item, confirm });
     this.#changed.resolve();
   }
 
   /** Confirms the item that was taken before. Resolves with undefined when it is closed and empty. */
   async take(): Promise<Item | undefined> {
-    this.#confirmLast?.();
-    if (this.#waiting.length === 0 && !this.#isClosed) await (this.#changed = Promise.withResolvers()).promise;
-    const next = this.#waiting.shift();
-    this.#confirmLast = next?.confirm;
-    return next?.item;
+    if (this.#isFirstTaken) this.#unconfirmed.shift()?.confirm();
+    this.#isFirstTaken = false;
+    if (this.#unconfirmed.length === 0 && !this.#isClosed) await (this.#changed = Promise.withResolvers()).promise;
+    this.#isFirstTaken = this.#unconfirmed.length > 0;
+    return this.#unconfirmed[0]?.item;
   }
 
   close(): void {

@@ -1,4 +1,5 @@
 /** One pass through the body of an Effect workflow: from its start until it suspends or completes. */
+import { encodeValue } from "@synod/machines/internal";
 import * as Cause from "effect/Cause";
 import * as Context from "effect/Context";
 import * as Deferred from "effect/Deferred";
@@ -9,7 +10,7 @@ import * as Scope from "effect/Scope";
 import type * as Activity from "effect/workflow/Activity";
 import * as Workflow from "effect/workflow/Workflow";
 import { WorkflowInstance } from "effect/workflow/WorkflowEngine";
-import { activityExit, exitOf, type AnyExit } from "./codecs.ts";
+import { activityExit, exitOf, suspensionCause, type AnyExit } from "./codecs.ts";
 import type { Event, History, PassEnd } from "./history.ts";
 import type { Outbox } from "./outbox.ts";
 
@@ -17,23 +18,51 @@ export const CurrentPass = Context.Reference<Pass | undefined>("@synod/client/Cu
   defaultValue: () => undefined,
 });
 
+const IsInActivity = Context.Reference<boolean>("@synod/client/IsInActivity", { defaultValue: () => false });
+
+/** Effect makes an activity of a short sleep. It has no effect, so a close need not wait for it. */
+const sleepPrefix = "DurableClock/";
+
 export class Pass {
   readonly history: History;
   readonly instance: WorkflowInstance["Service"];
+  /** The deferreds that the body has asked for in vain. */
+  readonly missed = new Set<string>();
   readonly #outbox: Outbox<Event>;
-  /** Interrupts those who wait for it when this instance has lost the run. */
-  readonly #lost = Deferred.makeUnsafe<never>();
+  readonly #send: (event: Event) => Effect.Effect<unknown>;
+  /** Succeeds when this instance has lost the run. */
+  readonly #lost = Deferred.makeUnsafe<void>();
   #body: Fiber.Fiber<unknown, unknown> | undefined;
+  #lastStored = Effect.succeed(true);
+  #refusal = Effect.void;
+  #activitiesUnderWay = 0;
   #isStopped = false;
+  #isClosing = false;
+  /** Whether the close has kept the body from going on. */
+  #isCutShort = false;
+  #isOver = false;
 
-  constructor(workflow: Workflow.Any, id: string, history: History, outbox: Outbox<Event>) {
+  /** @param send signals an event to the execution */
+  constructor(
+    instance: WorkflowInstance["Service"],
+    history: History,
+    outbox: Outbox<Event>,
+    send: (event: Event) => Effect.Effect<unknown>,
+  ) {
     this.history = history;
-    this.instance = WorkflowInstance.initial(workflow, id);
+    this.instance = instance;
     this.#outbox = outbox;
+    this.#send = send;
     history.onEvent = (event) => {
-      const isAwaited = event.type === "deferred" && this.instance.awaitedDeferreds.has(event.name);
+      const isAwaited =
+        event.type === "deferred" && this.missed.has(event.name) && instance.awaitedDeferreds.has(event.name);
       if (isAwaited || event.type === "interruptUnsafe") this.#stop();
     };
+  }
+
+  /** Only detached fibers still use a pass that is over. */
+  get isOver(): boolean {
+    return this.#isOver;
   }
 
   perform<Needs>(
@@ -54,6 +83,7 @@ export class Pass {
           : Effect.failCause(cause),
       ),
       Effect.flatMap((result) => this.#endWith(result)),
+      Effect.ensuring(this.#flush()),
       Effect.provideService(WorkflowInstance, this.instance),
       Effect.provideService(CurrentPass, this),
     );
@@ -62,13 +92,28 @@ export class Pass {
   /** Another instance goes on with the run, so nothing is compensated here. */
   abandon(): void {
     this.#stop();
-    Deferred.doneUnsafe(this.#lost, Effect.interrupt);
+    Deferred.doneUnsafe(this.#lost, Effect.void);
+  }
+
+  /** Lets the activities under way end, and leaves the rest of the body to the next instance. Finalizers that have begun all run. */
+  close(): void {
+    this.#isClosing = true;
+    if (this.#activitiesUnderWay > 0 || this.#hasBodyEnded) return;
+    this.#isCutShort = true;
+    this.#stop();
   }
 
   /** Succeeds when the event is stored. */
   record(event: Event): Effect.Effect<void> {
-    const stored = Effect.callback<void>((resume) => this.#outbox.put(event, () => resume(Effect.void)));
-    return Effect.raceFirst(Deferred.await(this.#lost), stored);
+    return Effect.suspend(() => {
+      if (this.#isOver) return Effect.asVoid(this.#send(event));
+      return Effect.flatMap(this.#store(event), (isStored) => {
+        if (isStored) return Effect.void;
+        // The next pass repeats what the body has done, which is interrupted here. It may not repeat what a detached fiber has done.
+        const send = Effect.interruptible(Effect.andThen(Effect.yieldNow, Effect.asVoid(this.#send(event))));
+        return event.type === "deferred" ? send : Effect.interrupt;
+      });
+    });
   }
 
   activity(
@@ -76,24 +121,85 @@ export class Pass {
     attempt: number,
   ): Effect.Effect<Workflow.Result<unknown, unknown>, never, WorkflowInstance> {
     return Effect.gen({ self: this }, function* () {
-      const [name, { activities, interrupt }, caller] = [
-        `${activity.name}/${attempt}`,
-        this.history,
-        yield* WorkflowInstance,
-      ];
-      if (!activities.has(name)) {
-        if (Deferred.isDoneUnsafe(this.#lost)) return yield* Effect.interrupt;
-        // After an interrupt, only finalizers start activities.
-        if (interrupt !== undefined && !this.#hasBodyEnded) return new Workflow.Suspended({});
-        const own = WorkflowInstance.initial(caller.workflow, caller.executionId);
-        own.interrupted = caller.interrupted;
-        // The type of the activity has made the body provide its services.
-        const execute = activity.executeEncoded as Effect.Effect<unknown, unknown>;
-        const result = yield* Effect.provideService(Workflow.intoResult(execute), WorkflowInstance, own);
-        if (result._tag === "Suspended") return result;
-        yield* this.record({ type: "activity", name, exit: yield* activityExit.encode(result.exit) });
+      const name = `${activity.name}/${attempt}`;
+      const { activities, interrupt } = this.history;
+      if (activities.has(name))
+        return new Workflow.Complete({ exit: yield* activityExit.decode(activities.get(name)) });
+      if (Deferred.isDoneUnsafe(this.#lost)) return yield* Effect.interrupt;
+      // After an interrupt, only finalizers start activities.
+      if (interrupt !== undefined && !this.#hasBodyEnded) return new Workflow.Suspended({});
+      if (this.#isClosing && !this.#hasBodyEnded && !(yield* IsInActivity)) {
+        this.#isCutShort = true;
+        return new Workflow.Suspended({});
       }
-      return new Workflow.Complete({ exit: yield* activityExit.decode(activities.get(name)) });
+      const executing = this.#execute(activity, name);
+      return yield* name.startsWith(sleepPrefix) ? executing : this.#counted(executing);
+    });
+  }
+
+  #execute(
+    activity: Activity.Any,
+    name: string,
+  ): Effect.Effect<Workflow.Result<unknown, unknown>, never, WorkflowInstance> {
+    return Effect.gen({ self: this }, function* () {
+      const caller = yield* WorkflowInstance;
+      const own = WorkflowInstance.initial(caller.workflow, caller.executionId);
+      own.interrupted = caller.interrupted;
+      const isCleanUp = this.#hasBodyEnded && !this.instance.suspended && !this.#isOver;
+      // The type of the activity has made the body provide its services.
+      const execute = activity.executeEncoded as Effect.Effect<unknown, unknown>;
+      const result = yield* Workflow.intoResult(execute).pipe(
+        Effect.provideService(WorkflowInstance, own),
+        Effect.provideService(IsInActivity, true),
+      );
+      if (result._tag === "Suspended") return result;
+      const exit = yield* activityExit.encode(result.exit);
+      yield* this.record({ type: "activity", name, exit, ...(isCleanUp && { isCleanUp }) });
+      return new Workflow.Complete({ exit: yield* activityExit.decode(this.history.activities.get(name) ?? exit) });
+    });
+  }
+
+  #counted<Needs>(
+    activity: Effect.Effect<Workflow.Result<unknown, unknown>, never, Needs>,
+  ): Effect.Effect<Workflow.Result<unknown, unknown>, never, Needs> {
+    return Effect.acquireUseRelease(
+      Effect.sync(() => (this.#activitiesUnderWay += 1)),
+      () => activity,
+      (_, exit) =>
+        Effect.sync(() => {
+          this.#activitiesUnderWay -= 1;
+          if (!this.#isClosing) return;
+          // The close may interrupt the body before it has seen the failure, and then the next pass would repeat the activity.
+          if (Exit.isSuccess(exit) && exit.value._tag === "Suspended" && exit.value.failed === true) {
+            this.instance.failed = true;
+            this.instance.cause = exit.value.cause;
+          }
+          this.close();
+        }),
+    );
+  }
+
+  /** Succeeds with false if this instance has lost the run. */
+  #store(event: Event): Effect.Effect<boolean> {
+    try {
+      encodeValue(`the ${event.type} of an execution`, event);
+    } catch (failure) {
+      // The step that stores it would fail, and leave the pass waiting. So the pass fails instead, and can be retried.
+      this.#refusal = Effect.die(failure);
+      this.abandon();
+      return Effect.interrupt;
+    }
+    const stored = Deferred.makeUnsafe<boolean>();
+    this.#outbox.put(event, () => Deferred.doneUnsafe(stored, Effect.succeed(true)));
+    this.#lastStored = Effect.raceFirst(Effect.as(Deferred.await(this.#lost), false), Deferred.await(stored));
+    return this.#lastStored;
+  }
+
+  /** While this instance closes, events are stored only as long as the pass is under way. */
+  #flush(): Effect.Effect<unknown> {
+    return Effect.suspend(() => {
+      this.#isOver = true;
+      return Effect.andThen(this.#lastStored, this.#refusal);
     });
   }
 
@@ -104,7 +210,8 @@ export class Pass {
   /** Suspends the body from outside. The next pass sees the reason. */
   #stop(): void {
     if (this.#hasBodyEnded || this.instance.interrupted) return;
-    [this.#isStopped, this.instance.suspended] = [true, true];
+    this.#isStopped = true;
+    this.instance.suspended = true;
     this.#body?.interruptUnsafe();
   }
 
@@ -122,18 +229,21 @@ export class Pass {
 
   #endWith(result: Workflow.Result<unknown, unknown>): Effect.Effect<PassEnd> {
     const { instance } = this;
-    return Effect.gen(function* () {
+    return Effect.gen({ self: this }, function* () {
       if (result._tag === "Complete")
         return { type: "complete", exit: yield* exitOf(instance.workflow).encode(result.exit) };
       // This releases resources, and leaves the finalizers of the workflow to its last pass.
       instance.abandoned = true;
       yield* Scope.close(instance.scope, Exit.void);
-      if (result.failed !== true) return { type: "suspended" };
+      if (result.failed !== true) {
+        if (this.#isCutShort) yield* this.#store({ type: "resume" });
+        return { type: "suspended" };
+      }
       yield* Effect.logWarning(
         `${instance.workflow._tag} ${instance.executionId} has failed; resume or interrupt it`,
         result.cause,
       );
-      return { type: "failed" };
+      return { type: "failed", cause: result.cause && (yield* suspensionCause.encode(result.cause)) };
     });
   }
 }
