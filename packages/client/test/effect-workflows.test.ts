@@ -389,3 +389,11 @@ test("a result that is too large fails the run, which can be retried", async () 
   expect(await order.exit()).toEqual(Exit.succeed("short"));
   expect(log).toEqual(["charge", "read", "read"]);
 });
+
+test("a payload that the schema refuses pauses its run", async () => {
+  const order = deployed("Synod", () => Effect.succeed("done"));
+  await order.start();
+  await order.runs.start({ of: "newer code" }, { id: "newer" });
+  await order.advance(0);
+  expect(await order.runs.get("newer")).toMatchObject({ state: "paused", error: expect.stringContaining("schema") });
+});

@@ -46,6 +46,10 @@ export async function performRun(definition: Definition, start: RunStart, replay
   const run = {
     id: start.id,
     closing: start.closing,
+    pause(error: string) {
+      replay.pause(error);
+      return new Promise(() => undefined);
+    },
     step: (name: string, perform: Perform, options: StepOptions = {}) => step(name, perform, options, false),
     lateStep: (name: string, perform: Perform) => step(name, perform, {}, true),
     sleep: (durationMs: number) =>

@@ -129,6 +129,8 @@ export interface Run<Signals extends SignalSchemas = SignalSchemas> {
 export interface EngineRun extends Run {
   /** Fires when this instance begins to close. */
   readonly closing: AbortSignal;
+  /** Pauses the run, until an instance with other code continues it. */
+  readonly pause: (error: string) => Promise<never>;
   /** A step that also begins while the instance closes, if another attempt of its run is under way. */
   readonly lateStep: <Result>(name: string, perform: (attempt: StepAttempt) => Result) => Promise<Awaited<Result>>;
 }

@@ -1,5 +1,6 @@
 /** Effect's WorkflowEngine on Synod's workflows. Each execution is a run, with the execution's id. */
-import { RunCancelled } from "@synod/machines/internal";
+import { messageOf, RunCancelled } from "@synod/machines/internal";
+import * as Cause from "effect/Cause";
 import * as Duration from "effect/Duration";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
@@ -77,10 +78,16 @@ function engineOf(
   const engine: WorkflowEngine["Service"] = makeUnsafe({
     register: Effect.fnUntraced(function* (workflow, body) {
       const runPromise = yield* FiberSet.makeRuntimePromise();
+      const runFork = Effect.runForkWith(yield* Effect.context());
       const cancelled = new CancelledPasses();
       const perform = (given: Run, payload: unknown): Promise<unknown> => {
         // The function of every workflow gets this type.
         const run = given as EngineRun;
+        // A function may not await a schema, so an asynchronous one refuses a payload only in the pass.
+        const checked = runFork(payloadOf(workflow).decode(payload)).pollUnsafe();
+        if (checked?._tag === "Failure") {
+          return run.pause(`${messageOf(Cause.squash(checked.cause))}; deploy code whose schema accepts this payload`);
+        }
         const history = new History(run, (name) => cluster.workflow(name));
         const effect = Effect.flatMap(payloadOf(workflow).decode(payload), (decoded) => body(decoded, run.id));
         const signal = (event: Event): Effect.Effect<unknown> => send(cluster, workflow._tag, run.id, event);
