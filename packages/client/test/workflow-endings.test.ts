@@ -59,6 +59,22 @@ describe("one retry", () => {
     expect([(await flow.get(id))?.state, world.system.done.toSorted()]).toEqual(["completed", parts]);
   });
 
+  test("repeats failed children that another caller has started", async () => {
+    await using cluster = testCluster();
+    const { system, start, child } = outage(cluster);
+    for (const part of parts) await child.start(part, { id: `part ${part}` });
+    const both = (run: Run) => Promise.all(parts.map((part) => start(run, part, `part ${part}`)));
+    const flow = cluster.workflow("flow", both, quiet);
+    const { id, result } = await flow.start();
+    await cluster.advance(60_000);
+    await expect(result()).rejects.toThrow("down");
+    system.isDown = false;
+    expect(await flow.retry(id)).toBe(true);
+    await cluster.advance(60_000);
+    expect(await flow.get(id)).toMatchObject({ state: "completed" });
+    expect(system.done.toSorted()).toEqual(parts);
+  });
+
   test("is refused if a child cannot be retried, and errors name that child", async () => {
     await using cluster = testCluster();
     const { send } = outage(cluster);

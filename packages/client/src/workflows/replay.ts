@@ -268,11 +268,12 @@ export class Replay {
   }
 
   /** A step that is open, and not in a backoff, begins again. */
-  #reopen(pending: Pending, { key, failures = 0, until, isListening = false }: OpenStep): void {
+  #reopen(pending: Pending, { key, failures = 0, until, isListening = false, lacksId }: OpenStep): void {
     pending.failures = failures;
     pending.isListening = isListening;
     pending.isWaiting = pending.ask.type !== "step" || until !== undefined;
     if (!pending.isWaiting) this.events.push({ type: "step", key });
+    if (lacksId === true) this.events.push({ ...pending.ask, key });
   }
 
   #mayAct(): boolean {

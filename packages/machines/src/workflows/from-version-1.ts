@@ -6,7 +6,13 @@ export function fromVersion1(all: Workflows): Workflows {
   for (const workflow of all.values()) {
     workflow.codes = new Map();
     workflow.lastCode = "";
-    for (const run of workflow.runs.values()) convert(run);
+    for (const run of workflow.runs.values()) {
+      convert(run);
+      for (const [key, { child: id }] of Object.entries(run.open ?? {})) {
+        const child = id === undefined ? undefined : all.get(partsOfKey(key).name)?.runs.get(id);
+        if (child !== undefined) child.startedBy = run.token;
+      }
+    }
   }
   return all;
 }

@@ -57,9 +57,11 @@ export interface OpenStep {
   until?: number | undefined;
   /** Whether it is a wait that may take a signal now. */
   readonly isListening?: boolean | undefined;
+  /** Whether it is a child to retry whose id is not stored. The function must ask for it again. */
+  lacksId?: boolean | undefined;
 }
 
-export interface JournalEntry extends StepOutcome, Omit<OpenStep, "until" | "isListening"> {
+export interface JournalEntry extends StepOutcome, Omit<OpenStep, "until" | "isListening" | "lacksId"> {
   readonly endedAt: number;
 }
 

@@ -123,6 +123,7 @@ function summaryOf({ id, state, startedAt, endedAt, pause, outcome }: StoredRun)
   return { id, state, startedAt, endedAt, error: pause ?? outcome?.error };
 }
 
-function shown({ listening }: StoredRun, key: string, { startedAt, failures, lastError, until }: StoredStep): OpenStep {
-  return { key, startedAt, failures, lastError, until, isListening: listening?.has(key) };
+function shown({ listening }: StoredRun, key: string, step: StoredStep): OpenStep {
+  const { startedAt, failures, lastError, until, lacksId } = step;
+  return { key, startedAt, failures, lastError, until, lacksId, isListening: listening?.has(key) };
 }

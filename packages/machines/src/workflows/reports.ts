@@ -108,10 +108,10 @@ function apply(life: Life, event: StepEvent, { code }: RunReport): void {
   }
 }
 
-function open({ run, context }: Life, key: string): StoredStep {
+export function open({ run, context }: Life, key: string, startedAt = context.now): StoredStep {
   requireText("step", key, 2 * jobLimits.nameLength);
   if (run.open?.[key] !== undefined) throw new RangeError(`the run ${run.id} has asked twice for ${key}`);
-  const step: StoredStep = { startedAt: context.now, revision: run.revision };
+  const step: StoredStep = { startedAt, revision: run.revision };
   (run.open ??= {})[key] = step;
   run.openCount += 1;
   return step;
@@ -186,6 +186,12 @@ function startChild(life: Life, { key, id, input, opensStart }: EventOf<"child">
   const { all, run, context } = life;
   const name = { workflow: partsOfKey(key).name, id };
   const known = Life.of(all, name, context);
+  const retried = run.open?.[key];
+  if (retried?.lacksId === true) {
+    retried.lacksId = undefined;
+    if (known !== undefined) return void context.after(0).retryChild({ ...life.name, key, child: id });
+    life.closeStep(key);
+  }
   if (opensStart === true) {
     open(life, startKeyOf(key));
     run.starts = (run.starts ?? 0) + 1;

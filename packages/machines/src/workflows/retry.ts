@@ -1,6 +1,8 @@
 /** Lets a run go on that has failed, is paused, or waits in a backoff. A refusal undoes the whole command, also for children. */
+import { notFound } from "./errors.ts";
+import { failureOf } from "./failure.ts";
 import { decodeEntry, partsOfKey, type FailedStep, type RunName } from "./journal.ts";
-import { awaitChild, exceededLimitOf } from "./reports.ts";
+import { awaitChild, exceededLimitOf, open } from "./reports.ts";
 import { Life, type WorkflowContext, type Workflows } from "./run-state.ts";
 
 /** Returns false if there is nothing to try again. @throws RangeError with the reason why a retry cannot help */
@@ -26,6 +28,11 @@ function revive(life: Life): void {
   const { run } = life;
   const reason = reasonAgainst(life);
   if (reason !== undefined) throw new RangeError(`the run ${run.id} cannot be retried: ${reason}`);
+  const begun = [
+    ...run.journal.map(decodeEntry),
+    ...Object.entries(run.open ?? {}).map(([key, step]) => ({ key, ...step })),
+  ];
+  const starts = new Map(begun.map(({ key, startedAt }) => [key, startedAt]));
   const steps = [...(run.failure?.steps ?? []), ...closeFailedSiblings(life)];
   const keys = new Set(steps.map(({ key }) => key));
   for (const [index, { key, value }] of [...run.journal.map(decodeEntry).entries()].toReversed()) {
@@ -38,7 +45,33 @@ function revive(life: Life): void {
   run.endedAt = undefined;
   life.enter("running");
   life.resume();
-  for (const { key, child } of steps) if (child !== undefined) reviveChild(life, key, child);
+  for (const { key, child } of steps) {
+    if (child !== undefined) reviveChild(life, key, child);
+    else if (partsOfKey(key).kind === "child") open(life, key, starts.get(key)).lacksId = true;
+  }
+}
+
+/**
+ * Retries a child whose id the function has named again. Version 1 did not store the id of a failed child, and no version stores that of
+ * a failed sibling which another caller has started.
+ */
+export function retryChild(
+  all: Workflows,
+  { key, child: id, ...name }: RunName & Readonly<Record<"key" | "child", string>>,
+  context: WorkflowContext,
+): void {
+  const parent = Life.of(all, name, context);
+  const step = parent?.run.open?.[key];
+  if (parent === undefined || step === undefined || parent.run.cancel !== undefined) return;
+  const { name: workflow } = partsOfKey(key);
+  const child = Life.of(all, { workflow, id }, context);
+  if (child === undefined) return parent.notify(key, failureOf(notFound(workflow, id)));
+  // Otherwise the parent fails again, now with the id, and the next retry is refused with the reason.
+  if (child.run.state === "failed" && reasonAgainst(child) === undefined) revive(child);
+  if (child.run.startedAt === step.startedAt) child.run.startedBy ??= parent.run.token;
+  parent.closeStep(key);
+  awaitChild(parent, key, child, child.run.startedBy === parent.run.token);
+  if (child.run.outcome !== undefined) parent.wake();
 }
 
 function reasonAgainst({ run, workflow }: Life): string | undefined {

@@ -98,7 +98,9 @@ export interface StoredWorkflow {
 }
 
 export type Workflows = Map<string, StoredWorkflow>;
-export type WorkflowContext = CommandContext<"due" | "resume" | "resumePaused" | "cancel" | "forget" | "keepAnew">;
+export type WorkflowContext = CommandContext<
+  "due" | "resume" | "resumePaused" | "cancel" | "forget" | "keepAnew" | "retryChild"
+>;
 
 /** What the job of a run carries. Only the first has the input, so that a new run needs no load. */
 export type RunJob = readonly [id: string, input?: string, schema?: string | undefined];

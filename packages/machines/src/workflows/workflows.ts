@@ -12,7 +12,7 @@ import { fromVersion1 } from "./from-version-1.ts";
 import type { RunName, StepOutcome } from "./journal.ts";
 import { list, read, type WorkflowSummary } from "./reads.ts";
 import { advance, finish, outcomeWhenDue, pauseAborted } from "./reports.ts";
-import { retry } from "./retry.ts";
+import { retry, retryChild } from "./retry.ts";
 import { Life, newWorkflow, type NewRun, type WorkflowContext, type Workflows } from "./run-state.ts";
 import { signal } from "./signals.ts";
 
@@ -38,6 +38,7 @@ export const workflows = defineMachine(import.meta, {
     resume: (all, name: RunName, context: WorkflowContext) => Life.of(all, name, context)?.resume(),
     resumePaused,
     keepAnew,
+    retryChild,
     forget(all, name: RunName, context: WorkflowContext): void {
       const life = Life.of(all, name, context);
       if (life?.run.outcome === undefined) return;
