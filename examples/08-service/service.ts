@@ -1,8 +1,9 @@
 // One of three instances of a shop for tickets. Each runs the same command, with its port and its provider of payments:
 // SYNOD_PEERS=a.example,b.example,c.example SYNOD_SECRET_FILE=secret SYNOD_DATA=data node service.ts 8001 https://pay.example
 import { createServer } from "node:http";
-import { defineMachine, FinalError, joinCluster, type Run, type StepAttempt } from "synod";
+import { defineMachine, FinalError, joinCluster, RunCancelled, type Run, type StepAttempt } from "synod";
 
+const [port, provider] = process.argv.slice(2);
 export const seats = defineMachine(import.meta, {
   name: "seats",
   version: 1,
@@ -18,8 +19,6 @@ export const seats = defineMachine(import.meta, {
   queries: { taken: (taken) => [...taken] },
 });
 
-const [port, provider] = process.argv.slice(2);
-
 /** A step may run again after a crash. The provider recognises that by the key. */
 const post = (path: string) => async (attempt: StepAttempt) => {
   const headers = { "idempotency-key": attempt.key };
@@ -29,23 +28,30 @@ const post = (path: string) => async (attempt: StepAttempt) => {
   return response.text();
 };
 
-async function sell(run: Run, seat: string): Promise<string> {
-  if (!(await run.call(seats).hold(seat))) return "sold out";
+/** The provider voids the ticket, and returns what it still has of the order's money. */
+const refund = (run: Run) => run.step("refund", post(`refund/${run.id}`)).then(() => "refunded");
+
+async function chargeAndShip(run: Run): Promise<string> {
   try {
     await run.step("charge", post(`charge/${run.id}`), { attempts: 10, timeoutMs: 30_000 });
   } catch (error) {
-    if (!(error instanceof FinalError)) throw error; // it may be charged: the run fails, and can be retried
-    await run.call(seats).release(seat);
-    return "declined";
+    if (error instanceof FinalError) return "declined";
+    throw error; // it may be charged
   }
-  if (!(await run.waitFor("confirmed", { timeoutMs: 900_000 }))) {
-    await run.step("refund", post(`refund/${run.id}`));
-    await run.call(seats).release(seat);
-    return "refunded";
-  }
+  if (!(await run.waitFor("confirmed", { timeoutMs: 900_000 }))) return refund(run);
   await run.sleep(1000); // as durable as a sleep of a month
   await run.step("ship", post(`ship/${run.id}`));
   return "shipped";
+}
+
+async function sell(run: Run, seat: string): Promise<string> {
+  if (!(await run.call(seats).hold(seat))) return "sold out";
+  const end = await chargeAndShip(run).catch((error) => {
+    if (error instanceof RunCancelled) return refund(run);
+    throw error; // the run fails, keeps its seat, and can be retried
+  });
+  if (end !== "shipped") await run.call(seats).release(seat);
+  return end;
 }
 
 const cluster = await joinCluster({ machines: [seats] });
@@ -55,7 +61,8 @@ const checkout = cluster.workflow("checkout", sell);
 async function serve(path: string): Promise<unknown> {
   const [, action, id = "", seat = ""] = path.split("/");
   if (action === "order") await checkout.start(seat, { id });
-  if (action === "confirm" || action === "cancel") await checkout.signal(id, "confirmed", action === "confirm");
+  if (action === "confirm") await checkout.signal(id, "confirmed");
+  if (action === "cancel") await checkout.cancel(id);
   const run = await checkout.get(id);
   return run?.result ?? run?.state ?? "unknown";
 }
@@ -66,7 +73,6 @@ const server = createServer(({ url = "/" }, response) => {
     (error) => response.writeHead(503).end(String(error)),
   );
 }).listen(Number(port), "127.0.0.1", () => console.log("listening at", server.address()));
-
 process.once("SIGTERM", async () => {
   await server[Symbol.asyncDispose]();
   await cluster.close(); // the other instances continue its runs at once

@@ -153,7 +153,7 @@ class Shop {
   }
 }
 
-type End = "shipped" | "refunded" | "declined";
+type End = "shipped" | "refunded" | "declined" | "cancelled";
 
 test("each order is charged once, and shipped or refunded", { timeout: 600_000 }, async ({ annotate }) => {
   const shop = new Shop();
@@ -172,7 +172,11 @@ test("each order is charged once, and shipped or refunded", { timeout: 600_000 }
     await shop.post(`order/${id}/${id}`);
     return id;
   };
-  const decide = (id: string) => shop.post(`${orders.get(id) === "shipped" ? "confirm" : "cancel"}/${id}`);
+  const decide = async (id: string): Promise<void> => {
+    // This takes the way of a timeout, without its 15 minutes.
+    if (orders.get(id) === "refunded") await vi.waitFor(() => checkout.signal(id, "confirmed", false), soon);
+    else await shop.post(`${orders.get(id) === "cancelled" ? "cancel" : "confirm"}/${id}`);
+  };
   const buy = async (end: End, name: string) => decide(await order(end, name));
   const reaches = (id: string, kind: string) =>
     vi.waitUntil(async () => {
@@ -184,7 +188,7 @@ test("each order is charged once, and shipped or refunded", { timeout: 600_000 }
   let isOpen = true;
   const load = vi.waitUntil(
     async () => {
-      const end = (["shipped", "refunded", "shipped", "declined"] as const)[orders.size % 4] ?? "shipped";
+      const end = (["shipped", "refunded", "cancelled", "declined"] as const)[orders.size % 4] ?? "shipped";
       await buy(end, String(orders.size));
       return !isOpen;
     },
@@ -205,10 +209,12 @@ test("each order is charged once, and shipped or refunded", { timeout: 600_000 }
   // An instance dies when its step has had its effect, and before the result is stored.
   const takeovers: string[] = [];
   for (const step of ["charge", "refund", "ship"]) {
-    const end = step === "refund" ? "refunded" : "shipped";
+    const end = step === "refund" ? "cancelled" : "shipped";
     const path = `${step}/${end}-${step}`;
     provider.unanswered.add(path);
-    await buy(end, step);
+    const id = await order(end, step);
+    if (end === "cancelled") await reaches(id, "signal");
+    await decide(id);
     const { node } = await vi.waitUntil(() => provider.calls(path)[0], soon);
     const { leader } = await cluster.status();
     const killedAtMs = performance.now();
@@ -236,12 +242,16 @@ test("each order is charged once, and shipped or refunded", { timeout: 600_000 }
   isOpen = false;
   await load;
 
-  const ended = { running: 0, waiting: 0, paused: 0, completed: orders.size, failed: 0, cancelled: 0 };
+  const cancelled = [...orders.values()].filter((end) => end === "cancelled").length;
+  const ended = { running: 0, waiting: 0, paused: 0, completed: orders.size - cancelled, failed: 0, cancelled };
   await expect.poll(() => checkout.counts(), soon).toEqual(ended);
   for (const [id, end] of orders) {
     const [charge, ship, refund] = ["charge", "ship", "refund"].map((step) => provider.effects(`${step}/${id}`));
+    const run = await checkout.get(id);
     const expected = { id, end, charge: 1, ship: Number(end === "shipped"), refund: Number(end === "refunded") };
-    expect({ id, end: (await checkout.get(id))?.result, charge, ship, refund }).toEqual(expected);
+    // A cancel may come before the charge.
+    if (end === "cancelled") Object.assign(expected, charge === 0 ? { charge, refund } : { refund: 1 });
+    expect({ id, end: run?.result ?? run?.state, charge, ship, refund }).toEqual(expected);
   }
   const sold = [...orders].filter(([, end]) => end === "shipped").map(([id]) => id);
   expect((await cluster.clientOf(seats).taken()).toSorted()).toEqual(sold.toSorted());

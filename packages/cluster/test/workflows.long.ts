@@ -1,6 +1,6 @@
 import type { Run } from "@synod/client";
 import { testCluster } from "@synod/client/testing";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Cluster } from "../src/index.ts";
 import { newFolder } from "./folders.ts";
 
@@ -36,18 +36,25 @@ test("a thousand runs survive a failover and a restart, and no stored step runs 
   expect([charged.size, new Set(shipped).size]).toEqual([0, 1000]);
 });
 
-test("a cluster that closes gives its runs back", async () => {
+test("a cluster that closes waits for the step under way, and gives its run back", async () => {
   const options = { data: newFolder(), nodes: 1, placement: "cluster" } as const;
-  const begun = Promise.withResolvers<AbortSignal>();
+  const mailed = Promise.withResolvers<string>();
+  const mail = vi.fn(() => mailed.promise);
+  const ship = vi.fn(() => "shipped");
+  const perform = async (run: Run) => [await run.step("mail", mail), await run.step("ship", ship)];
   {
     await using cluster = await Cluster.start(options);
-    const hang = ({ signal }: { signal: AbortSignal }) => new Promise(() => begun.resolve(signal));
-    await cluster.workflow("flow", (run) => run.step("hang", hang)).start();
-    await begun.promise;
+    await cluster.workflow("flow", perform).start(undefined, { id: "ada" });
+    await vi.waitUntil(() => mail.mock.calls.length > 0, { timeout: 30_000 });
+    const closed = cluster.close();
+    setImmediate(() => mailed.resolve("mailed"));
+    await closed;
   }
-  expect((await begun.promise).aborted).toBe(true);
+  expect(ship).not.toHaveBeenCalled();
   await using cluster = await Cluster.start(options);
   expect(await cluster.queue("synod/workflows/flow").counts()).toMatchObject({ waiting: 1, active: 0 });
+  expect(await cluster.workflow("flow", perform).result("ada")).toEqual(["mailed", "shipped"]);
+  expect(mail).toHaveBeenCalledOnce();
 });
 
 test("a run fails at the limits of its steps and bytes", async () => {
