@@ -102,8 +102,23 @@ test.concurrent("a run is cancelled by keyboard, and only after the confirmation
   await page.keyboard.press("Enter");
   await tabTo(page.getByRole("button", { name: "Cancel the run" }));
   await page.keyboard.press("Enter");
+  await see("The run is being cancelled.");
+  await until(async () => (await shop.post("/status/bob")) === "cancelled");
+});
+
+test.concurrent("a run that no instance works on is cancelled by force, and removed", async () => {
+  await using visited = await visit();
+  const { open, press, see } = visited;
+  const orphans = cluster.workflow("orphans");
+  await orphans.start(undefined, { id: "cy" });
+  await open("run?workflow=orphans&id=cy");
+  await press("Cancel by force…");
+  await press("Cancel without clean-up");
   await see("The run was cancelled.");
-  expect(await shop.post("/status/bob")).toBe("cancelled");
+  await press("Remove…");
+  await press("Remove the run");
+  await see("The workflow has no run with this id");
+  expect(await orphans.get("cy")).toBeUndefined();
 });
 
 test.concurrent("keys come in pages with addresses, and updates move neither the focus nor the page", async () => {

@@ -110,6 +110,7 @@ test("with only the commands, one can find why an order of the shop is stuck, an
     /step ship +1 .* failed: FinalError: the card was declined$/m,
   );
   expect(failed).toMatch(/call seats.hold .*\n.* step charge .* completed\n.* signal confirmed .*\n.* sleep /);
+  await printing("doctor", /runs have failed: 1 of the workflow "checkout"/);
   shop.refused.clear();
   expect(await follow(failed)).toEqual(ok);
 
@@ -176,7 +177,9 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
     ["runs list chekout", 2, "did you mean checkout?"],
     ["runs cancel checkout adaa", 2, "has no run adaa; did you mean ada?"],
     ["runs signal checkout ada confirmd", 2, "did you mean confirmed?"],
-    ["runs retry checkout ada", 1, "the run ada is waiting; only a failed or paused run"],
+    ["runs retry checkout ada", 1, "the run ada is waiting; only a run that is failed, paused or in a backoff"],
+    ["runs remove checkout ada", 1, "the run ada is waiting; only a run that has ended"],
+    ["runs remove checkout adaa", 2, "did you mean ada?"],
   ];
   for (const [line, code, message] of refusals)
     expect(await synod(line), line).toEqual({ code, stdout: "", stderr: expect.stringContaining(message) });
@@ -192,8 +195,20 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
     "runs cancel checkout ada",
   ])
     expect(await synod(line), line).toEqual(ok);
-  expect([await valueOf("jobs queues"), await valueOf("runs show checkout ada")]).toMatchObject([
-    [],
-    { state: "cancelled" },
-  ]);
+  await printing("runs show checkout ada", /^state +cancelled$[^]* step refund .* completed\n.* call seats.release /m);
+  expect(await valueOf("machines call seats taken")).toEqual([evil]);
+  await printing("jobs queues", /no queue has jobs/);
+
+  // No instance works on this run, so its clean-up never begins.
+  const orphans = cluster.workflow("orphans", (run) => run.waitFor("go"));
+  await orphans.start(undefined, { id: "bob" });
+  await printing("runs show orphans bob", /It waits for a signal/);
+  await orphans.close();
+  expect(await synod("runs signal orphans bob later --early")).toEqual(ok);
+  await printing("runs show orphans bob", /^signals not taken +later$/m);
+  expect(await synod("runs cancel orphans bob")).toEqual(ok);
+  await printing("runs cancel orphans bob", /already being cancelled; --force/);
+  for (const line of ["runs cancel orphans bob --force", "runs remove orphans bob"])
+    expect(await synod(line), line).toEqual(ok);
+  expect(await synod("runs show orphans bob")).toMatchObject({ code: 2 });
 });

@@ -35,6 +35,8 @@ export interface Actions {
   readonly "retry-job": { readonly queue: string; readonly id: string };
   readonly "retry-run": RunName;
   readonly "cancel-run": RunName;
+  readonly "force-cancel-run": RunName;
+  readonly "remove-run": RunName;
   /** The value is JSON, in the form that the commands print. */
   readonly "signal-run": RunName & { readonly name: string; readonly value: string };
 }

@@ -23,7 +23,9 @@ export function Run({ parameters }: { readonly parameters: Parameters }): JSX.El
       <Live view="run" parameters={parameters}>
         {({ run }) =>
           run === undefined ? (
-            <p class="card empty">The workflow has no run with this id. An ended run is kept for a day by default.</p>
+            <p class="card empty">
+              The workflow has no run with this id. A completed or cancelled run is kept for a day by default.
+            </p>
           ) : (
             <Details name={{ workflow, id }} run={run} />
           )
@@ -47,6 +49,8 @@ function Details({ name, run }: { readonly name: RunName; readonly run: RunDetai
             <Offer label="Send a signal…" question={signalling(name, awaited)} />
           )}
           {endedAt === undefined && <Offer label="Cancel…" question={cancelling(name)} />}
+          {endedAt === undefined && <Offer label="Cancel by force…" question={forcing(name)} />}
+          {endedAt !== undefined && <Offer label="Remove…" question={removing(name)} />}
         </div>
       </div>
       {error !== undefined && <p class={`callout ${state === "paused" ? "warn" : "bad"}`}>{error}</p>}
@@ -72,8 +76,8 @@ function retrying(name: RunName, { state }: RunDetails): Question {
     title: `Retry the run ${name.id}?`,
     consequence:
       state === "paused"
-        ? "It is replayed now. It pauses again unless the code of an instance matches its steps."
-        : "It continues at its failed step, which gets all its attempts again. Steps that have succeeded do not run again.",
+        ? "It is replayed now. It pauses again unless the code of an instance matches its steps and values."
+        : "Its failed steps and children get all their attempts again. Steps that have succeeded do not run again.",
     perform: () => act("retry-run", name),
     done: "The run is being retried.",
   };
@@ -110,10 +114,33 @@ function cancelling(name: RunName): Question {
   return {
     verb: "Cancel the run",
     title: `Cancel the run ${name.id}?`,
+    consequence: "It ends for good when an instance has run its catch and finally, and so do its children.",
+    isDestructive: true,
+    perform: () => act("cancel-run", name),
+    done: "The run is being cancelled.",
+  };
+}
+
+function forcing(name: RunName): Question {
+  return {
+    verb: "Cancel without clean-up",
+    title: `Cancel the run ${name.id} by force?`,
     consequence:
       "It ends at once and for good, and so do its children. No catch or finally runs, so nothing is undone.",
     isDestructive: true,
-    perform: () => act("cancel-run", name),
+    perform: () => act("force-cancel-run", name),
     done: "The run was cancelled.",
+  };
+}
+
+function removing(name: RunName): Question {
+  return {
+    verb: "Remove the run",
+    title: `Remove the run ${name.id}?`,
+    consequence:
+      "It is deleted for good, with its steps and signals. Nothing is undone, and its id can start a new run.",
+    isDestructive: true,
+    perform: () => act("remove-run", name),
+    done: "The run was removed.",
   };
 }

@@ -17,6 +17,8 @@ export function actionsOf(
     "retry-job": action((asked, id) => cluster.queue(asked.text("queue")).retry(id)),
     "retry-run": action((asked, id) => workflowOf(asked).retry(id)),
     "cancel-run": action((asked, id) => workflowOf(asked).cancel(id)),
+    "force-cancel-run": action((asked, id) => workflowOf(asked).cancel(id, { force: true })),
+    "remove-run": action((asked, id) => workflowOf(asked).remove(id)),
     "signal-run": action(async (asked, id) => {
       const [workflow, name, value] = [workflowOf(asked), asked.text("name"), fromReadableJson(asked.json("value"))];
       // The wait may have ended while the dialog was open. The signal would then be kept, and end a later wait.

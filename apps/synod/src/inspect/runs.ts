@@ -1,4 +1,4 @@
-/** `synod runs`: lists workflows and their runs, and shows, signals, cancels or retries a run. */
+/** `synod runs`: lists workflows and their runs, and shows, signals, cancels, retries or removes a run. */
 import { plainFlag } from "@synod/cli/command-line";
 import type { RunStatus } from "@synod/client";
 import { NameNotFound } from "@synod/client/internal";
@@ -71,7 +71,7 @@ const signal = Command.make(
     const run = await runOf(asking, { workflow, id });
     const awaited = awaitedSignals(run);
     // A misspelled signal would be stored, and never be taken.
-    if (!early && run.endedAt === undefined && !awaited.includes(name)) {
+    if (!early && run.state !== "completed" && run.state !== "cancelled" && !awaited.includes(name)) {
       throw new NameNotFound(
         `the run ${id} does not wait for the signal ${name} (--early sends it anyway)`,
         name,
@@ -87,21 +87,36 @@ const signal = Command.make(
 
 const cancel = Command.make(
   "cancel",
-  { ...runWords, ...commonFlags },
-  answering(async (asking, name) => {
-    const isDone = await asking.cluster.workflow(name.workflow).cancel(name.id, asking.options);
-    return isDone ? done : refuse(asking, name, "only a run under way can be cancelled");
+  {
+    ...runWords,
+    force: plainFlag("force").pipe(Flag.withDescription("End them at once, so that no catch or finally runs")),
+    ...commonFlags,
+  },
+  answering(async (asking, { workflow, id, force }) => {
+    if (await asking.cluster.workflow(workflow).cancel(id, { force, ...asking.options })) return done;
+    const { state, endedAt } = await runOf(asking, { workflow, id });
+    if (endedAt !== undefined) throw new Error(`the run ${id} is ${state}; only a run under way can be cancelled`);
+    throw new Error(`the run ${id} is already being cancelled; --force ends it without its clean-up`);
   }),
-).pipe(described("ends a run and its children at once", "No catch or finally of its function runs"));
+).pipe(described("cancels a run and its children", "They end when an instance has run their catch and finally"));
 
 const retry = Command.make(
   "retry",
   { ...runWords, ...commonFlags },
   answering(async (asking, name) => {
     const isDone = await asking.cluster.workflow(name.workflow).retry(name.id, asking.options);
-    return isDone ? done : refuse(asking, name, "only a failed or paused run can be retried");
+    return isDone ? done : refuse(asking, name, "only a run that is failed, paused or in a backoff can be retried");
   }),
-).pipe(described("continues a failed run at its failed step, or tries a paused one"));
+).pipe(described("repeats the failed steps and children of a run, tries a paused one, or ends a backoff"));
+
+const remove = Command.make(
+  "remove",
+  { ...runWords, ...commonFlags },
+  answering(async (asking, name) => {
+    const isDone = await asking.cluster.workflow(name.workflow).remove(name.id, asking.options);
+    return isDone ? done : refuse(asking, name, "only a run that has ended can be removed, so cancel it first");
+  }),
+).pipe(described("deletes a run that has ended", "Nothing is undone, and its id can start a new run"));
 
 async function requireWorkflow({ cluster, options }: Asking, workflow: string): Promise<void> {
   requireName(`there is no workflow ${workflow}`, workflow, await cluster.inspect().workflows(options));
@@ -125,6 +140,6 @@ async function refuse(asking: Asking, name: RunName, rule: string): Promise<neve
 }
 
 export const runsCommand = Command.make("runs").pipe(
-  described("lists workflows and runs, and shows, signals, cancels or retries a run"),
-  Command.withSubcommands([workflows, list, show, signal, cancel, retry]),
+  described("lists workflows and runs, and shows, signals, cancels, retries or removes a run"),
+  Command.withSubcommands([workflows, list, show, signal, cancel, retry, remove]),
 );

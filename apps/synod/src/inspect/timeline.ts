@@ -4,7 +4,7 @@ import { showTime } from "../time-flag.ts";
 import { fields, showData, showDuration, table, type CommandLine } from "./text.ts";
 
 export function showRun(workflow: string, run: RunStatus, commandLine: CommandLine): readonly string[] {
-  const { id, state, startedAt, endedAt, input, result, error } = run;
+  const { id, state, startedAt, endedAt, input, result, error, signals } = run;
   const steps = [...run.steps, ...run.waitsFor].toSorted((one, other) => one.startedAt - other.startedAt);
   const rows = steps.map((step) => [
     showTime(step.startedAt),
@@ -23,6 +23,7 @@ export function showRun(workflow: string, run: RunStatus, commandLine: CommandLi
       input: input === undefined ? undefined : showData(input),
       result: result === undefined ? undefined : showData(result),
       error,
+      "signals not taken": signals.length === 0 ? undefined : signals.join(", "),
     }),
     "",
     ...table(["started", "step", "attempts", "took", "outcome"], rows, "no steps"),
@@ -49,9 +50,14 @@ function progressOf({ kind, until }: StepStatus, { endedAt }: RunStatus): string
 
 function adviceFor(workflow: string, run: RunStatus, commandLine: CommandLine): readonly string[] {
   const retry = commandLine("runs retry", workflow, run.id);
-  if (run.state === "failed") return [`When the cause is gone, continue it with: ${retry}`];
+  if (run.state === "failed") {
+    return [
+      `It stays until you retry it, or delete it with: ${commandLine("runs remove", workflow, run.id)}`,
+      `When the cause is gone, continue it with: ${retry}`,
+    ];
+  }
   if (run.state === "paused")
-    return [`Deploy code that matches its steps. It then goes on by itself, or with: ${retry}`];
+    return [`Deploy code that matches its steps and values. It then goes on by itself, or with: ${retry}`];
   const signals = awaitedSignals(run).map((name) => commandLine("runs signal", workflow, run.id, name));
   const isIdle = run.state === "running" && signals.length === 0;
   if (isIdle) return ["If it does not go on, check that an instance defines this workflow, and that no step hangs."];
