@@ -36,17 +36,21 @@ export interface SeedRun extends SeedOptions {
  * @returns a function that runs a seed
  * @throws RangeError for an unknown target or invalid settings, before any seed is run
  */
-export function executorOf({ target, nodes, liars, length, faults }: SeedOptions): (options: RunOptions) => Run {
-  const { simulation, options } = find(target);
-  const given = {
-    ...options,
+export function executorOf(settings: SeedOptions): (options: RunOptions) => Run {
+  const { simulation, options } = find(settings.target);
+  const given = { ...options, ...sharedOptionsOf(settings) };
+  simulation.check({ ...given, seed: 0 });
+  return (each) => simulation.run({ ...given, ...each });
+}
+
+/** The options that these settings give to each run. */
+export function sharedOptionsOf({ nodes, liars, length, faults }: SeedOptions): Omit<RunOptions, "seed"> {
+  return {
     ...(nodes === undefined ? {} : { nodes }),
     ...(liars === undefined ? {} : { liars }),
     ...(length === undefined ? {} : { seconds: length }),
     ...(faults === undefined ? {} : { faults }),
   };
-  simulation.check({ ...given, seed: 0 });
-  return (each) => simulation.run({ ...given, ...each });
 }
 
 /** The name of the protocol that is run. */

@@ -25,14 +25,14 @@ test("an answer that arrives while the threads are being ended is ignored", asyn
   for (const { status } of await late) expect(status).toBe("rejected");
 });
 
-test("an error in a run names the seed and the command that repeats the run", () => {
+test("an error in a run names the seed and the command that repeats the run", async () => {
   const multi = simulations.find(({ name }) => name === "multi");
   if (multi === undefined) throw new Error("there is no multi");
   const run = vi.spyOn(multi, "run").mockImplementation(() => {
     throw new Error("out of luck");
   });
   onTestFinished(() => run.mockRestore());
-  expect(() => tasks.seeds(seeds)).toThrow(
+  await expect(tasks.seeds(seeds)).rejects.toThrow(
     "seed 1: out of luck; again with npx synod replay 1 --nodes 1 --faults none",
   );
 });

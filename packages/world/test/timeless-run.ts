@@ -1,8 +1,10 @@
 /**
- * Runs a seed of each protocol twice in a process where every clock, timer and source of randomness throws. Prints the
+ * Runs a seed of each protocol and of workflows twice in a process where every clock, timer and source of randomness throws. Prints the
  * version of this Node and the hashes, for `tools/same-hash.ts`.
  */
+import { setImmediate as drained } from "node:timers/promises";
 import { simulate, simulations } from "../src/index.ts";
+import { simulateWorkflows } from "../src/workflows/simulate-workflows.ts";
 
 const forbidden = (name: string) => (): never => {
   throw new Error(`${name} was called in a simulated world`);
@@ -23,4 +25,6 @@ globalThis.Date = new Proxy(Date, {
 });
 
 const hashes = simulations.map(({ name: protocol }) => [1, 1].map((seed) => simulate({ protocol, seed }).hash));
+const withWorkflows = async () => (await simulateWorkflows({ seed: 1 }, drained)).hash;
+hashes.push([await withWorkflows(), await withWorkflows()]);
 process.stdout.write(JSON.stringify({ version: process.version, hashes }));

@@ -13,7 +13,7 @@ import { replayCommand } from "./replay-command.ts";
 import { nothingSearched, search, type Searched, type SearchPlan } from "./search.ts";
 import { showCheck, showFinding, showInterrupted } from "./show.ts";
 import type { CheckReport, ViolationReport } from "./report.ts";
-import { executorOf, faultsOf, protocolOf, situationsOf } from "@synod/museum/internal";
+import { executorOf, faultsOf, protocolOf, situationsOf } from "./targets.ts";
 import type { Failed, Finding } from "./tasks.ts";
 import { brokenRule } from "./violation.ts";
 
@@ -63,8 +63,7 @@ const conclude = Effect.fnUntraced(function* (
   settings: CheckSettings,
   searched: Searched,
 ): Effect.fn.Return<void, ProgramError | ReaderGone | RuleBroken> {
-  const { target, nodes, liars, length, faults, json } = settings;
-  const options = { target, nodes, liars, length, faults };
+  const { nodes, liars, length, faults, json } = settings;
   const { failed } = searched;
   if (failed === undefined) {
     const report = reportOf(settings, pool.threads, searched, []);
@@ -74,7 +73,8 @@ const conclude = Effect.fnUntraced(function* (
       message: `check: --faults: never injected in ${report.seeds} seeds: ${report.missing.join(", ")}`,
     });
   }
-  const { seed } = failed;
+  const { seed, target } = failed;
+  const options = { target, nodes, liars, length, faults };
   const finding = yield* Effect.mapError(
     attempt("check", () => pool.run("shrink", { ...options, seed })),
     ({ message }) => {
@@ -123,8 +123,8 @@ function reportOf(
 
 /** The report of a failed run before its faults were reduced. */
 function unshrunk(
-  { target, nodes, liars, length, faults }: CheckSettings,
-  { seed, violation, hash, schedule }: Failed,
+  { nodes, liars, length, faults }: CheckSettings,
+  { target, seed, violation, hash, schedule }: Failed,
 ): ViolationReport {
   const replay = replayCommand({ target, nodes, liars, length, faults, seed, only: undefined, people: undefined });
   return { seed, ...brokenRule(violation), schedule, hash, replay };

@@ -9,6 +9,7 @@ import * as Argument from "effect/cli/Argument";
 import * as Flag from "effect/cli/Flag";
 import { wholeNumber } from "@synod/cli/command-line";
 import { usualProtocol, type Target } from "@synod/museum/internal";
+import { workflows } from "./targets.ts";
 
 /** Seeds from the first to the last, both included. */
 export interface SeedRange {
@@ -20,8 +21,8 @@ export const usualSeeds: SeedRange = { first: 1, last: 1000 };
 
 export const protocol = Flag.Literals(
   "protocol",
-  simulations.map(({ name }) => name),
-).pipe(Flag.withDescription(`The protocol. Default: ${usualProtocol}`), Flag.optional);
+  [...simulations, workflows].map(({ name }) => name),
+).pipe(Flag.withDescription(`The protocol, or ${workflows.name}. Default: ${usualProtocol}`), Flag.optional);
 
 export const exhibit = Flag.String("exhibit").pipe(
   Flag.withMetavar("NAME"),

@@ -8,7 +8,7 @@ import { print } from "@synod/cli/output";
 import { attempt } from "./pool.ts";
 import type { SeedRun } from "@synod/museum";
 import { showCounts } from "./show.ts";
-import { executorOf } from "@synod/museum";
+import { executorOf } from "./targets.ts";
 import { brokenRule, type BrokenRule } from "./violation.ts";
 
 export interface ReplaySettings extends SeedRun {

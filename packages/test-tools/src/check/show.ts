@@ -4,9 +4,10 @@
  */
 import { drawSequence, showFaults } from "@synod/simulator";
 import { showSeconds } from "@synod/world/internal";
-import { situationsOf, type SeedRun } from "@synod/museum/internal";
+import type { SeedRun } from "@synod/museum/internal";
 import { playCommand, replayCommand } from "./replay-command.ts";
 import type { CheckReport } from "./report.ts";
+import { isWorkflows, situationsOf } from "./targets.ts";
 import type { Failed, Finding } from "./tasks.ts";
 
 /** The width of diagrams, which fits usual terminals and issue reports. */
@@ -110,7 +111,7 @@ export function showFinding(report: CheckReport, { seed, schedule }: Failed, fin
   const { violation, faults, people, runs, ending, endingWords, hash } = finding;
   const fewer = people === undefined ? "" : ` and ${people} ${people === 1 ? "client" : "clients"}`;
   return [
-    `${targetOf(report)}, seed ${seed}, the first that fails of ${count(report.seeds)}: ${violation.checker}`,
+    `${isWorkflows(run.target) ? run.target.name : targetOf(report)}, seed ${seed}, the first that fails of ${count(report.seeds)}: ${violation.checker}`,
     "",
     `  ${violation.message}`,
     "",
@@ -121,9 +122,9 @@ export function showFinding(report: CheckReport, { seed, schedule }: Failed, fin
     "",
     drawSequence(ending, { fitWidth: diagramColumns }).trimEnd(),
     "",
-    "to see in the playground how the rule is broken:",
-    `  ${playCommand(run)}`,
-    "",
+    ...(isWorkflows(run.target)
+      ? []
+      : ["to see in the playground how the rule is broken:", `  ${playCommand(run)}`, ""]),
     ...showViolation(seed, violation.checker, hash, replayCommand(run)),
   ].join("\n");
 }

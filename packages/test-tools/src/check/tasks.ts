@@ -5,7 +5,6 @@
 import {
   acquit,
   exhibits,
-  shrink,
   visit,
   type Acquittal,
   type Fault,
@@ -14,12 +13,13 @@ import {
   type Violation,
   type Visit,
 } from "@synod/simulator";
-import { Ending } from "@synod/world/internal";
+import { Ending, shrinking } from "@synod/world/internal";
 import { explorePeers, type PeersTask, type PeersViolation } from "../explore/peers/search.ts";
 import { explore, type Explored, type ExploreTask } from "../explore/task.ts";
 import { replayCommand } from "./replay-command.ts";
 import { Totals, type Counts } from "./totals.ts";
-import { executorOf, situationsOf, type SeedOptions } from "@synod/museum/internal";
+import { executorOf, situationsOf, targetsOf } from "./targets.ts";
+import type { SeedOptions, Target } from "@synod/museum/internal";
 
 /** The argument and the result of each kind of task. */
 export interface Tasks {
@@ -52,6 +52,7 @@ export interface SeedsResult {
 
 /** A run that broke a rule, with all faults of its seed. */
 export interface Failed {
+  readonly target: Target;
   readonly seed: number;
   readonly violation: Violation;
   readonly hash: string;
@@ -86,30 +87,39 @@ export interface Visited {
   readonly acquittal: Acquittal;
 }
 
-export const tasks: { readonly [Kind in TaskKind]: (given: Tasks[Kind]["given"]) => Tasks[Kind]["result"] } = {
-  seeds({ first, last, ...options }) {
-    const execute = executorOf(options);
+type Perform<Kind extends TaskKind> = (
+  given: Tasks[Kind]["given"],
+) => Tasks[Kind]["result"] | Promise<Tasks[Kind]["result"]>;
+
+export const tasks: { readonly [Kind in TaskKind]: Perform<Kind> } = {
+  async seeds({ first, last, ...options }) {
     const totals = new Totals();
     const situations = Object.keys(situationsOf(options.target));
     const reachedBy: Record<string, number> = {};
     const began = performance.now();
     let failed: Failed | undefined;
     for (let seed = first; seed <= last && failed === undefined; seed++) {
-      const run = named({ ...options, seed }, () => execute({ seed }));
-      totals.addRun(run);
-      for (const name of situations) if ((run.reached[name] ?? 0) > 0) reachedBy[name] = seed;
-      const { violation, hash, schedule } = run;
-      if (violation !== undefined) failed = { seed, violation, hash, schedule };
+      for (const target of targetsOf(options.target, seed)) {
+        const run = await runSeed({ ...options, target, seed });
+        if (target === options.target) totals.addRun(run);
+        else totals.addFurtherRun(run);
+        for (const name of situations) if ((run.reached[name] ?? 0) > 0) reachedBy[name] = seed;
+        const { violation, hash, schedule } = run;
+        if (violation !== undefined) failed ??= { target, seed, violation, hash, schedule };
+      }
     }
     totals.addBusySeconds((performance.now() - began) / 1000);
     return { counts: totals.counts(), reachedBy, failed };
   },
 
-  shrink({ seed, ...options }) {
+  async shrink({ seed, ...options }) {
     const execute = executorOf(options);
-    const { options: smallest, runs, run: found } = shrink(execute, { seed });
+    const trials = shrinking({ seed });
+    let next = trials.next();
+    while (next.done !== true) next = trials.next(await execute(next.value));
+    const { options: smallest, runs, run: found } = next.value;
     const ending = new Ending(30, found.violation);
-    const run = execute({ ...smallest, ...ending.options });
+    const run = await execute({ ...smallest, ...ending.options });
     const { violation } = run;
     if (violation === undefined) throw new Error(`seed ${seed}: the run could not be repeated exactly`);
     return {
@@ -136,9 +146,9 @@ export const tasks: { readonly [Kind in TaskKind]: (given: Tasks[Kind]["given"])
 };
 
 /** Adds the seed and the command that repeats it to an unexpected error. */
-function named(task: SeedTask, run: () => Run): Run {
+async function runSeed(task: SeedTask): Promise<Run> {
   try {
-    return run();
+    return await executorOf(task)({ seed: task.seed });
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
     const replay = replayCommand({ ...task, only: undefined, people: undefined });

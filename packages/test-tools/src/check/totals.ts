@@ -32,6 +32,12 @@ export class Totals {
     this.add({ seeds: 1, events, simulatedSeconds, busySeconds: 0, faults, reached, undecided });
   }
 
+  /** Adds a further run of a seed that is counted already. */
+  addFurtherRun(run: Run): void {
+    this.addRun(run);
+    this.#seeds -= 1;
+  }
+
   addBusySeconds(seconds: number): void {
     this.#busySeconds += seconds;
   }

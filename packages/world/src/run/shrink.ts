@@ -39,28 +39,37 @@ export class UnrepeatableRun extends Error {
  * @throws RangeError when the run breaks no rule; UnrepeatableRun when the same options result in different runs
  */
 export function shrink(execute: (options: RunOptions) => Run, options: RunOptions, limits: ShrinkLimits = {}): Shrunk {
-  const run = execute(options);
-  const again = execute(options);
+  const trials = shrinking(options, limits);
+  let next = trials.next();
+  while (next.done !== true) next = trials.next(execute(next.value));
+  return next.value;
+}
+
+/** Code that yields the options of each run that it needs, so that its caller decides how they run. */
+type Trials<Result> = Generator<RunOptions, Result, Run>;
+
+/** `shrink`, for runs that may be async. */
+export function* shrinking(options: RunOptions, limits: ShrinkLimits = {}): Trials<Shrunk> {
+  const run = yield options;
+  const again = yield options;
   // A run may end before a difference has left a node. Then only the message shows the difference.
   const isSame = again.hash === run.hash && again.violation?.message === run.violation?.message;
   if (!isSame) throw new UnrepeatableRun(options.seed);
   if (run.violation === undefined) throw new RangeError(`seed ${options.seed}: expected a run that breaks a rule`);
-  const shrinker = new Shrinker(execute, options, run, limits.runs ?? 400);
-  shrinker.dropFaults();
-  if (shrinker.dropClients()) shrinker.dropFaults();
+  const shrinker = new Shrinker(options, run, limits.runs ?? 400);
+  yield* shrinker.dropFaults();
+  if (yield* shrinker.dropClients()) yield* shrinker.dropFaults();
   return shrinker.smallest;
 }
 
 class Shrinker {
-  readonly #execute: (options: RunOptions) => Run;
   readonly #checker: string | undefined;
   readonly #mostRuns: number;
   #options: RunOptions;
   #run: Run;
   #runs = 2;
 
-  constructor(execute: (options: RunOptions) => Run, options: RunOptions, run: Run, mostRuns: number) {
-    this.#execute = execute;
+  constructor(options: RunOptions, run: Run, mostRuns: number) {
     this.#options = options;
     this.#run = run;
     this.#checker = run.violation?.checker;
@@ -71,22 +80,19 @@ class Shrinker {
     return { options: this.#options, run: this.#run, runs: this.#runs };
   }
 
-  dropFaults(): void {
+  *dropFaults(): Trials<void> {
     const end = this.#run.violation?.at ?? Infinity;
     // A fault that begins after the end of the run has no effect, except for a permanent one, which matters from the
     // beginning.
     const candidates = this.#run.schedule.filter(({ at, lasting }) => at <= end || lasting === true);
     let kept: readonly number[] = candidates.map(({ index }) => index);
-    if (!this.#keeps({ only: kept }) || this.#keeps({ only: [] })) return;
+    if (!(yield* this.#keeps({ only: kept })) || (yield* this.#keeps({ only: [] }))) return;
     for (let parts = 2; kept.length >= 2;) {
       const pieces = split(kept, parts);
-      const piece = pieces.find((each) => this.#keeps({ only: each }));
-      const rest =
-        piece ??
-        pieces
-          .map((each) => kept.filter((index) => !each.includes(index)))
-          // With only two parts, each is the rest of the other, so they were already tried.
-          .find((each) => parts > 2 && this.#keeps({ only: each }));
+      const piece = yield* this.#firstKept(pieces);
+      // With only two parts, each is the rest of the other, so they were already tried.
+      const rests = parts > 2 ? pieces.map((each) => kept.filter((index) => !each.includes(index))) : [];
+      const rest: readonly number[] | undefined = piece ?? (yield* this.#firstKept(rests));
       if (piece !== undefined) parts = 2;
       else if (rest !== undefined) parts = Math.max(2, parts - 1);
       else if (parts >= kept.length) return;
@@ -96,17 +102,22 @@ class Shrinker {
   }
 
   /** Returns whether fewer clients are enough. */
-  dropClients(): boolean {
-    for (let people = 1; people < this.#run.people; people++) if (this.#keeps({ people })) return true;
+  *dropClients(): Trials<boolean> {
+    for (let people = 1; people < this.#run.people; people++) if (yield* this.#keeps({ people })) return true;
     return false;
   }
 
+  *#firstKept(choices: readonly (readonly number[])[]): Trials<readonly number[] | undefined> {
+    for (const only of choices) if (yield* this.#keeps({ only })) return only;
+    return undefined;
+  }
+
   /** Keeps a change if the same checker still finds a violation. */
-  #keeps(change: Partial<RunOptions>): boolean {
+  *#keeps(change: Partial<RunOptions>): Trials<boolean> {
     if (this.#runs >= this.#mostRuns) return false;
     this.#runs += 1;
     const options = { ...this.#options, ...change };
-    const run = this.#execute(options);
+    const run = yield options;
     if (run.violation?.checker !== this.#checker) return false;
     this.#options = options;
     this.#run = run;
