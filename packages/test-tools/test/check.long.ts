@@ -1,10 +1,15 @@
 /**
  * Tests `synod check` with more seeds: its counts, and its report of a violation.
  */
+import { WorkflowRunner } from "@synod/client/internal";
 import { exhibits, simulate } from "@synod/simulator";
-import { expect, test } from "vitest";
+import * as Effect from "effect/Effect";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { checkOn } from "../src/check/check.ts";
 import type { CheckReport } from "../src/check/report.ts";
 import type { ReplayReport } from "../src/check/replay.ts";
+import { printedBy } from "./interrupt.ts";
+import { poolHere } from "./pool-here.ts";
 import { linesOf, run } from "../../../apps/synod/test/program.ts";
 import { runHere } from "../../../apps/synod/test/run-here.ts";
 
@@ -88,4 +93,20 @@ test("the text report of a violation has the schedule, the last messages and the
   expect(stdout).toMatch(/\d+ of the seed's \d+ faults.* are enough/);
   expect(stdout).toMatch(/o-+>\|.* (Accept|Prepare|Request) /);
   expect(stdout).toMatch(new RegExp(`\n {2}npx synod replay \\d+ --exhibit ${bug} .*\n$`));
+});
+
+test("the usual seeds find a mistake in workflows, and the printed command repeats the run", async () => {
+  const close = vi.spyOn(WorkflowRunner.prototype, "close").mockImplementation(function* () {
+    yield* [];
+    throw new Error("out of luck");
+  });
+  onTestFinished(() => close.mockRestore());
+  const target = { kind: "protocol", name: "multi" } as const;
+  const plan = { target, nodes: 1, length: 2, faults: ["loss"], first: 16, last: 16, seconds: undefined, json: false };
+  const printed = await printedBy(Effect.ignore(checkOn(poolHere, plan)));
+  expect(printed).toMatch(/^workflows, seed 16, .*\n\n {2}close fails: .*out of luck\n/);
+  const [, hash, command] = /hash (\w+), again with\n {2}npx synod (replay 16 --protocol workflows .*)/.exec(printed);
+  const { code, stdout } = await runHere(command.split(" "));
+  expect(code).toBe(1);
+  expect(stdout).toContain(`workflows, seed 16: hash ${hash}`);
 });

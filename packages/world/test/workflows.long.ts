@@ -1,26 +1,38 @@
-import { workflows, type MachineDefinition } from "@synod/machines/internal";
+import { WorkflowRunner } from "@synod/client/internal";
+import { decodeEntry, workflows, type MachineDefinition } from "@synod/machines/internal";
 import { setImmediate } from "node:timers/promises";
-import { expect, test } from "vitest";
-import { simulateWorkflows } from "../src/workflows/simulate-workflows.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { simulateWorkflows, workflowSituations } from "../src/workflows/simulate-workflows.ts";
 
-const seeds = Array.from({ length: 100 }, (_, index) => index + 1);
+const seeds = Array.from({ length: 25 }, (_, index) => index + 1);
+const calm = { nodes: 1, seconds: 4, faults: ["none"] };
 
-test("workflows keep all rules under the usual faults, and a seed repeats exactly", async () => {
-  const missing = new Set(
-    ["completed", "cancelled", "paused", "changed", "disturbed"].map((name) => `workflows-${name}`),
-  );
+test("workflows keep all rules under the usual faults, and reach each situation", async () => {
+  const missing = new Set(Object.keys(workflowSituations));
   for (const seed of seeds) {
-    const run = await simulateWorkflows({ seed }, setImmediate);
+    // Runs without faults of the cluster reach the situations sooner.
+    const run = await simulateWorkflows(seed <= 3 ? { seed } : { ...calm, seed }, setImmediate);
     expect(run.violation, `seed ${seed}`).toBeUndefined();
-    if (seed === 4) expect(await simulateWorkflows({ seed }, setImmediate)).toEqual(run);
     for (const name of Object.keys(run.reached)) missing.delete(name);
-    if (seed >= 5 && missing.size === 0) break;
+    if (seed >= 3 && missing.size === 0) break;
   }
   expect([...missing]).toEqual([]);
 });
 
+test("a seed repeats exactly, whatever the paths in the stacks of errors", async () => {
+  const { prepareStackTrace } = Error;
+  onTestFinished(() => void (Error.prepareStackTrace = prepareStackTrace));
+  const runIn = (folder) => {
+    Error.prepareStackTrace = (error, frames) => [error, ...frames.map(() => `    at ${folder}/errand.ts`)].join("\n");
+    return simulateWorkflows({ ...calm, seed: 1, seconds: 2 }, setImmediate);
+  };
+  const run = await runIn("/here");
+  expect(run.reached["workflows-retried"]).toBeGreaterThan(0);
+  expect(await runIn("/somewhere/else")).toEqual(run);
+});
+
 test("an instance that wakes from a pause begins no step of a run that others have continued", async () => {
-  const run = await simulateWorkflows({ seed: 18, nodes: 1, seconds: 5, faults: ["none"] }, setImmediate);
+  const run = await simulateWorkflows({ ...calm, seed: 34, seconds: 5 }, setImmediate);
   expect(run.violation).toBeUndefined();
 });
 
@@ -28,7 +40,7 @@ function workflowsWith(commands: Partial<typeof workflows.commands>): readonly M
   return [{ ...workflows, commands: { ...workflows.commands, ...commands } }];
 }
 
-const { advance, signal } = workflows.commands;
+const { advance, finish, signal, join, cancel } = workflows.commands;
 
 test.each([
   {
@@ -42,15 +54,75 @@ test.each([
     found: /a sleep of \d+ ms .* ends after/,
   },
   {
-    mistake: "a signal is dropped if the run does not wait yet",
+    mistake: "a run drops its signals at its end",
     machines: workflowsWith({
-      signal(all, sent, context) {
-        const isTaken = signal(all, sent, context);
-        all.get(sent.workflow)?.runs.get(sent.id)?.signals.splice(0);
-        return isTaken;
+      finish(all, report, context) {
+        const receipt = finish(all, report, context);
+        const run = all.get(report.workflow).runs.get(report.id);
+        if (run.state === "completed") run.signals = undefined;
+        return receipt;
       },
     }),
-    found: /waits for the end of all runs|in place of "signal/,
+    found: /accepted a signal \w+ that is neither taken nor stored/,
+  },
+  {
+    mistake: "the later of two stored signals wins",
+    machines: workflowsWith({
+      signal(all, sent, context) {
+        const isAccepted = signal(all, sent, context);
+        all.get(sent.workflow).runs.get(sent.id).signals?.reverse();
+        return isAccepted;
+      },
+    }),
+    found: /takes the signal .* in place of the earlier/,
+  },
+  {
+    mistake: "close abandons the steps under way",
+    Runner: class extends WorkflowRunner {
+      close() {
+        return super.close(0);
+      }
+    },
+    found: /runs again, although its instance has closed in order/,
+  },
+  {
+    mistake: "the output of a schema is not stored",
+    machines: workflowsWith({
+      advance: (all, report, context) =>
+        advance(all, { ...report, events: report.events.filter(({ type }) => type !== "output") }, context),
+    }),
+    found: /passes on "stamp#\d+", but has passed on "stamp#\d+" before/,
+  },
+  {
+    mistake: "old code ignores a change that a run has taken",
+    machines: workflowsWith({
+      join: (all, instance, context) => ({
+        ...join(all, instance, context),
+        predecessors: ["guarded", "longer", "shorter"],
+      }),
+    }),
+    found: /passes on "price 100", but has passed on "price 120" before/,
+  },
+  {
+    mistake: "a report needs neither the hold nor the latest revision",
+    machines: workflowsWith({
+      advance(all, report, context) {
+        const { revision } = all.get(report.workflow).runs.get(report.id);
+        const machine = (other) => ({ ...context.machine(other), holds: () => true });
+        return advance(all, { ...report, revision }, Object.create(context, { machine: { value: machine } }));
+      },
+    }),
+    found: /runs again|has passed on/,
+  },
+  {
+    mistake: "a cancel runs no clean-up",
+    machines: workflowsWith({ cancel: (all, name, context) => cancel(all, { ...name, force: true }, context) }),
+    found: /has not cleaned up/,
+  },
+  {
+    mistake: "a retry answers true and repeats nothing",
+    machines: workflowsWith({ retry: () => true }),
+    found: /should end as completed, but ends with/,
   },
   {
     mistake: "the journal does not keep the order of outcomes",
@@ -60,20 +132,22 @@ test.each([
         const journal = all.get(report.workflow)?.runs.get(report.id)?.journal;
         const [before, last] = [journal?.at(-2), journal?.at(-1)];
         // These two were under way together.
-        if (before && last && last.startedAt === before.startedAt) journal?.splice(-2, 2, last, before);
+        if (
+          before &&
+          last &&
+          [before, last].every((entry) => decodeEntry(entry).key.endsWith(" work")) &&
+          decodeEntry(last).startedAt === decodeEntry(before).startedAt
+        )
+          journal?.splice(-2, 2, last, before);
         return receipt;
       },
     }),
     found: /has passed on .* before/,
   },
-])("the checker finds that $mistake", async ({ machines, found }) => {
+])("the checker finds that $mistake", async ({ machines, Runner, found }) => {
   let message = "";
   for (const seed of seeds) {
-    const { violation } = await simulateWorkflows(
-      { seed, nodes: 1, seconds: 4, faults: ["none"] },
-      setImmediate,
-      machines,
-    );
+    const { violation } = await simulateWorkflows({ ...calm, seed }, setImmediate, { machines, Runner });
     message = violation?.message ?? "";
     if (found.test(message)) break;
   }

@@ -1,10 +1,9 @@
 /** The function of the simulated workflow, in each of its versions. */
 import type { Run, Workflow } from "@synod/client";
+import type { Stamped, Version } from "./deploys.ts";
 import { ledger } from "./ledger.ts";
-import { attempts, childPlan, signalsOf, workflowName, type Plan, type Signal, type Trail } from "./plan.ts";
-
-/** `guarded` adds a step behind `run.changed`. The last two are changed without it. */
-export type Version = "first" | "guarded" | "longer" | "shorter";
+import { answers, attempts, childPlan, stumblingChildPlan, workflowName } from "./plan.ts";
+import type { Input, Part, Plan, Signal, Trail } from "./plan.ts";
 
 export interface StepCall {
   readonly id: string;
@@ -20,67 +19,145 @@ export interface Service {
   readonly version: Version;
   /** A careless change is applied only to runs that are under way. Others would need that code to their end. */
   readonly isUnderWay: (id: string) => boolean;
+  readonly isRepaired: (id: string) => boolean;
   readonly handle: (call: StepCall) => Promise<string>;
 }
 
+type Wait = Promise<Stamped<Signal>>;
+
 export const carelessLabel = "careless";
-const guardedPlace = 2;
+export const refundLabelOf = (id: string): string => `${id}/refund`;
+const guardedPlace = 4;
+const timeoutMs = 300;
 // A run needs only the name of its child's workflow.
-const itself = { name: workflowName } as Workflow<Plan, Trail>;
+const itself = { name: workflowName } as Workflow<Input, Trail>;
 
-export async function errand(run: Run, plan: Plan, { version, isUnderWay, handle }: Service): Promise<Trail> {
-  const { id } = run;
-  let trail: Trail = [];
-  const step = (name: string, label: string, failures = 0): Promise<string> => {
-    const call = { id, label, trail };
-    const options = { attempts, backoffMs: 30 };
-    return run.step(name, ({ key, attempt }) => handle({ ...call, key, fails: attempt <= failures }), options);
-  };
-  if (version === "shorter" && isUnderWay(id)) return trail;
-  if (version === "longer" && isUnderWay(id)) await step("careless", carelessLabel);
-  for (const place of plan.keys()) {
-    if (version === "guarded" && place === guardedPlace && (await run.changed("audit")))
-      await step("audit", `${id}/audit`);
-    trail = [...trail, await performPart(run, plan, place, step)];
+export class Errand {
+  readonly #run: Run;
+  readonly #input: Stamped<Input>;
+  readonly #service: Service;
+  #trail: Trail = [];
+  #loser: Wait | undefined;
+
+  constructor(run: Run, input: Stamped<Input>, service: Service) {
+    this.#run = run;
+    this.#input = input;
+    this.#service = service;
   }
-  return trail;
-}
 
-async function performPart(
-  run: Run,
-  plan: Plan,
-  place: number,
-  step: (name: string, label: string, failures?: number) => Promise<string>,
-): Promise<string> {
-  const [part, label] = [plan[place], `${run.id}/${place}`];
-  switch (part?.kind) {
-    case "step":
-      return step("work", label, part.failures).catch((error: Error) => `${error.message} failed`);
-    case "all":
-      return (await Promise.all([step("work", `${label}a`, 1), step("work", `${label}b`)])).join(" ");
-    case "race":
-      return Promise.race([step("work", `${label}a`), step("work", `${label}b`)]);
-    case "hurry":
-      return Promise.race([step("work", label), run.sleep(part.durationMs).then(() => "late")]);
-    case "sleep": {
-      const before = await step("work", `${label}a`);
-      await run.sleep(part.durationMs);
-      return `${before} ${await step("work", `${label}b`)}`;
+  async perform(): Promise<Trail> {
+    const { id } = this.#run;
+    const { version, isUnderWay } = this.#service;
+    if (version === "shorter" && isUnderWay(id)) return [];
+    if (version === "longer" && isUnderWay(id)) await this.#step("careless", carelessLabel);
+    try {
+      for (const [place, part] of this.#input.plan.entries()) {
+        if (place === guardedPlace && (await this.#changed("audit"))) await this.#step("audit", `${id}/audit`);
+        const entry = await this.#performPart(part, `${id}/${place}`);
+        this.#trail = [...this.#trail, entry];
+      }
+      return this.#trail;
+    } catch (error) {
+      if (isCancellation(error)) await this.#step("refund", refundLabelOf(id));
+      throw error;
     }
-    case "call":
-      return `booked ${await run.call(ledger).book(label)}`;
-    case "child":
-      return (await (await run.start(itself, childPlan, { id: label })).result()).join(" ");
-    case "signal":
-      return `signal ${await nextSignal(run, signalsOf(plan.slice(0, place)), part.timeoutMs)}`;
-    case undefined:
-      throw new RangeError(`the plan has no part ${place}`);
+  }
+
+  async #performPart(part: Part, label: string): Promise<string> {
+    const run = this.#run;
+    const work = (suffix = "", failures = 0): Promise<string> => this.#step("work", label + suffix, failures);
+    switch (part.kind) {
+      case "step":
+        return work("", part.failures).catch((error: Error) => {
+          if (isCancellation(error)) throw error;
+          return `${error.message} failed`;
+        });
+      case "all":
+        return (await Promise.all([work("a", 1), work("b")])).join(" ");
+      case "race":
+        return Promise.race([work("a"), work("b")]);
+      case "hurry":
+        return Promise.race([work(), run.sleep(part.durationMs).then(() => "late")]);
+      case "sleep": {
+        const before = await work("a");
+        await run.sleep(part.durationMs);
+        return `${before} ${await work("b")}`;
+      }
+      case "call":
+        return `booked ${await run.call(ledger).book(label)}`;
+      case "child":
+        return this.#child(childPlan, label);
+      case "stamp":
+        return `stamp#${this.#input.stamp}`;
+      case "price":
+        return (await this.#changed("price")) ? "price 120" : "price 100";
+      case "signal":
+        return entryOf(await this.#nextSignal(part.timeout));
+      case "choice":
+        return entryOf(await (part.way === "list" ? this.#firstOfList() : this.#firstOfRace()));
+      case "loser":
+        if (this.#loser === undefined) throw new RangeError(`the plan has no choice before ${label}`);
+        return entryOf(await this.#loser);
+      case "stumble":
+        if (part.way === "alone") return this.#stumble(label);
+        if (part.way === "child") return this.#child(stumblingChildPlan, label);
+        if (part.way === "any") return Promise.any([this.#stumble(`${label}a`), this.#stumble(`${label}b`)]);
+        return (await Promise.all([this.#stumble(`${label}a`), work("b")])).join(" ");
+    }
+  }
+
+  async #changed(name: string): Promise<boolean> {
+    return this.#service.version !== "first" && this.#run.changed(name);
+  }
+
+  #step(name: string, label: string, failures = 0): Promise<string> {
+    const call = { id: this.#run.id, label, trail: this.#trail };
+    const { handle } = this.#service;
+    const options = { attempts, backoffMs: 30 };
+    return this.#run.step(name, ({ key, attempt }) => handle({ ...call, key, fails: attempt <= failures }), options);
+  }
+
+  #stumble(label: string): Promise<string> {
+    const call = { id: this.#run.id, label, trail: this.#trail };
+    const { handle, isRepaired } = this.#service;
+    return this.#run.step("stumble", ({ key }) => handle({ ...call, key, fails: !isRepaired(call.id) }), {
+      attempts: 1,
+    });
+  }
+
+  async #child(plan: Plan, id: string): Promise<string> {
+    const child = await this.#run.start(itself, { plan, isNew: false }, { id });
+    return (await child.result()).join(" ");
+  }
+
+  async #nextSignal(timeout: "none" | "option" | "sleep"): Wait {
+    const run = this.#run;
+    for (;;) {
+      const wait = run.waitFor<Stamped<Signal>>("go", { timeoutMs: timeout === "option" ? timeoutMs : undefined });
+      const signal = await (timeout === "sleep" ? Promise.race([wait, run.sleep(timeoutMs)]) : wait);
+      if (signal !== undefined) return signal;
+    }
+  }
+
+  async #firstOfList(): Wait {
+    const { value } = await this.#run.waitFor<Stamped<Signal>>(answers);
+    return value;
+  }
+
+  async #firstOfRace(): Wait {
+    const yes = this.#run.waitFor<Stamped<Signal>>("yes");
+    const no = this.#run.waitFor<Stamped<Signal>>("no");
+    const signal = await Promise.race([yes, no]);
+    this.#loser = signal.name === "yes" ? no : yes;
+    return signal;
   }
 }
 
-async function nextSignal(run: Run, taken: number, timeoutMs: number | undefined): Promise<number> {
-  for (;;) {
-    const signal = await run.waitFor<Signal>("go", { timeoutMs });
-    if (signal !== undefined && !(signal.isRepeated && signal.number <= taken)) return signal.number;
-  }
+function entryOf({ name, number, stamp }: Stamped<Signal>): string {
+  return `${name}:${number}#${stamp}`;
+}
+
+function isCancellation(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.some(isCancellation);
+  return error instanceof Error && error.name === "RunCancelled";
 }

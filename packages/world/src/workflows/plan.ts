@@ -4,45 +4,88 @@ import type { Randomness } from "../base/randomness.ts";
 export const workflowName = "errand";
 /** A step that fails this often throws. */
 export const attempts = 3;
+/** The two signals of a choice. */
+export const answers = ["yes", "no"] as const;
 
 export type Part =
   | { readonly kind: "step"; readonly failures: number }
   | { readonly kind: "all" | "race" | "call" | "child" }
+  /** What the schema has added to the input, and a number that depends on `run.changed`. */
+  | { readonly kind: "stamp" | "price" }
   | { readonly kind: "sleep" | "hurry"; readonly durationMs: number }
-  | { readonly kind: "signal"; readonly timeoutMs: number | undefined };
+  /** Waits again after each timeout, which is an option of the wait or a sleep that races it. */
+  | { readonly kind: "signal"; readonly timeout: "none" | "option" | "sleep" }
+  | { readonly kind: "choice"; readonly way: "list" | "race" }
+  /** Awaits the wait that has lost the last choice. */
+  | { readonly kind: "loser" }
+  /** Fails the run, until its starter has repaired it. */
+  | { readonly kind: "stumble"; readonly way: "alone" | "any" | "sibling" | "child" };
 
 export type Plan = readonly Part[];
-/** An entry has what the steps of its part have returned, with spaces between. Each of those is `label#number of the call`. */
+/**
+ * An entry has what its part has got, with spaces between: `label#number of the call` from a step, and `name:number#stamp` from a
+ * signal.
+ */
 export type Trail = readonly string[];
 
-export interface Signal {
-  /** The signals of a run count from 1. */
+/** The schemas of the first version refuse what is new. */
+export interface Value {
+  readonly isNew: boolean;
+}
+
+export interface Input extends Value {
+  readonly plan: Plan;
+}
+
+export interface Signal extends Value {
+  readonly name: string;
+  /** The calls that send signals to a run count from 0. */
   readonly number: number;
-  /** The first call with this number has failed, and may have taken effect. */
-  readonly isRepeated: boolean;
 }
 
 const plainStep: Part = { kind: "step", failures: 0 };
 export const childPlan: Plan = [plainStep];
+export const stumblingChildPlan: Plan = [plainStep, { kind: "stumble", way: "alone" }];
 
 export function drawPlan(randomness: Randomness): Plan {
-  const drawPart = (): Part =>
-    randomness.pick<Part>([
-      { kind: "step", failures: randomness.integer(0, attempts) },
-      { kind: "all" },
-      { kind: "race" },
-      { kind: "call" },
-      { kind: "child" },
-      { kind: "sleep", durationMs: randomness.pick([0, 100, 700]) },
-      { kind: "hurry", durationMs: randomness.pick([1, 50]) },
-      { kind: "signal", timeoutMs: randomness.chance(0.5) ? 300 : undefined },
+  const drawParts = (): Plan =>
+    randomness.pick<Plan>([
+      [{ kind: "step", failures: randomness.integer(0, attempts) }],
+      [{ kind: "all" }],
+      [{ kind: "race" }],
+      [{ kind: "call" }],
+      [{ kind: "child" }],
+      [{ kind: "sleep", durationMs: randomness.pick([0, 100, 700]) }],
+      [{ kind: "hurry", durationMs: randomness.pick([1, 50]) }],
+      [{ kind: "signal", timeout: randomness.pick(["none", "option", "sleep"] as const) }],
+      [{ kind: "choice", way: randomness.pick(["list", "race"] as const) }],
+      [{ kind: "choice", way: "race" }, plainStep, { kind: "loser" }],
     ]);
-  return [plainStep, ...Array.from({ length: randomness.integer(1, 5) }, drawPart), plainStep];
+  const parts = Array.from({ length: randomness.integer(1, 4) }, drawParts);
+  if (randomness.chance(0.25)) {
+    const way = randomness.pick(["alone", "any", "sibling", "child"] as const);
+    parts.splice(randomness.integer(0, parts.length), 0, [{ kind: "stumble", way }]);
+  }
+  return [{ kind: "stamp" }, { kind: "price" }, plainStep, ...parts.flat(), plainStep];
 }
 
-/** The plain model: what the entry of a part may be, if the numbers of the calls are left out. */
+/** The names of the signals that the plan needs, and perhaps of one more. Some come while the run waits for another. */
+export function drawSignals(plan: Plan, randomness: Randomness): readonly string[] {
+  const names: string[] = [];
+  for (const { kind } of plan) {
+    if (kind === "choice") names.push(randomness.pick(answers));
+    if (kind === "loser") names.push(names.at(-1) === "yes" ? "no" : "yes");
+  }
+  const goes = plan.filter(({ kind }) => kind === "signal").length + (randomness.chance(0.2) ? 1 : 0);
+  if (names.length > 0 && randomness.chance(0.5)) names.push(randomness.pick(answers));
+  for (let count = 0; count < goes; count++) names.splice(randomness.integer(0, names.length), 0, "go");
+  return names;
+}
+
+/** The plain model: what the entry of a part may be, if the numbers of calls and signals are left out. */
 export function entriesFor(id: string, plan: Plan, place: number): readonly string[] {
-  const [part, label] = [plan[place], `${id}/${place}`];
+  const part = plan[place];
+  const label = `${id}/${place}`;
   switch (part?.kind) {
     case "step":
       return [part.failures < attempts ? label : `${label} failed`];
@@ -57,13 +100,20 @@ export function entriesFor(id: string, plan: Plan, place: number): readonly stri
       return ["booked 1"];
     case "child":
       return [`${label}/0`];
+    case "stamp":
+      return ["stamp"];
+    case "price":
+      return ["price 100", "price 120"];
     case "signal":
-      return [`signal ${signalsOf(plan.slice(0, place + 1))}`];
+      return ["go"];
+    case "choice":
+    case "loser":
+      return answers;
+    case "stumble":
+      if (part.way === "alone") return [label];
+      if (part.way === "child") return [`${label}/0 ${label}/1`];
+      return part.way === "any" ? [`${label}a`, `${label}b`] : [`${label}a ${label}b`];
     case undefined:
       return [];
   }
-}
-
-export function signalsOf(plan: Plan): number {
-  return plan.filter(({ kind }) => kind === "signal").length;
 }

@@ -2,17 +2,22 @@
  * One run with workflows. Their functions are async, so all microtasks run after each event. They wait only for simulated events,
  * and so a seed still repeats exactly.
  */
-import type { MachineDefinition } from "@synod/machines/internal";
 import { Course, type Stretch } from "../course.ts";
 import { newMultiProtocol, type MultiProtocol } from "../protocols/multi/multi.ts";
 import { checkOptions, type RunOptions } from "../run/options.ts";
 import { stretchesOf, type Run } from "../run/run.ts";
-import { workflowCast } from "./workflow-cast.ts";
+import { workflowCast, type WorkflowParts } from "./workflow-cast.ts";
 
 /** The situations that these runs should reach regularly. */
 export const workflowSituations: Readonly<Record<string, string>> = {
   "workflows-completed": "a run of a workflow ends with a result",
   "workflows-cancelled": "a run ends as cancelled",
+  "workflows-refunded": "a cancelled run takes a step to clean up",
+  "workflows-retried": "a failed run is retried",
+  "workflows-signals-left": "a run ends with a signal that no wait has taken",
+  "workflows-values-refused": "an old schema refuses an input or a signal",
+  "workflows-closed-in-steps": "an instance closes in order while a step is under way",
+  "workflows-late-reports": "an instance reports on a run after it has lost its hold",
   "workflows-changed": "a run takes a step behind run.changed",
   "workflows-paused": "a run pauses, because the code of an instance does not fit it",
 };
@@ -26,14 +31,13 @@ export function checkWorkflowOptions(options: RunOptions): RunOptions {
  * Only one run may be under way in a thread.
  *
  * @param drained resolves when no microtask is left, as Node's `setImmediate` does
- * @param machines replace the built-in ones, if a test plants a mistake in them
  */
 export async function simulateWorkflows(
   options: RunOptions,
   drained: () => Promise<void>,
-  machines: readonly MachineDefinition[] = [],
+  parts: WorkflowParts = {},
 ): Promise<Run> {
-  const protocol: MultiProtocol = { ...newMultiProtocol(), cast: (setting) => workflowCast(setting, machines) };
+  const protocol: MultiProtocol = { ...newMultiProtocol(), cast: (setting) => workflowCast(setting, parts) };
   const course = new Course();
   const stretches = stretchesOf(protocol, checkWorkflowOptions(options), course);
   const { stackTraceLimit } = Error;

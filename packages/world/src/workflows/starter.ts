@@ -1,14 +1,26 @@
-/** A client that starts runs, signals them early or late, cancels some, and waits for the end of each. */
+/** A client that starts runs, signals them early or late, cancels some, retries those that fail, and waits for the end of each. */
 import { answerTo, both, command, pause, run, until, type Routine } from "@synod/client/internal/routines";
-import { decodeData, encodeValue, workflows, type RunName } from "@synod/machines/internal";
+import { decodeData, encodeValue, workflows, type RunName, type StepOutcome } from "@synod/machines/internal";
 import { JobCaller } from "../jobs/job-caller.ts";
 import { ledger } from "./ledger.ts";
-import { childPlan, drawPlan, signalsOf, workflowName as workflow, type Signal, type Trail } from "./plan.ts";
+import { drawPlan, drawSignals, workflowName as workflow } from "./plan.ts";
+import type { Input, Plan, Signal, Trail } from "./plan.ts";
+import { mistakeInSignals, type EndedSignals, type Sent } from "./signal-checker.ts";
 import type { WorkflowCallerOptions } from "./workflow-instance.ts";
+
+type Ending = "completed" | "failed" | "cancelled";
+
+interface Cancel {
+  /** How the run may end, after the answer to its cancel or without one. */
+  readonly endings: readonly Ending[];
+  readonly force: boolean;
+}
 
 const never = new AbortController().signal;
 /** Few runs are under way at a time, so that they can end soon after the faults. */
 const maxOpen = 8;
+/** The share of inputs and signals that the first version refuses. */
+const newChance = 0.1;
 
 export class Starter extends JobCaller {
   satisfied = false;
@@ -52,45 +64,102 @@ export class Starter extends JobCaller {
   }
 
   *#follow(id: string): Routine<void> {
-    const [{ randomness }, { checker, reached }, link] = [this.surroundings, this.#options, this.link()];
-    const [name, plan] = [{ workflow, id }, drawPlan(randomness)];
-    const start = (input: unknown): Routine<boolean> =>
-      command(link, workflows, "startRun", { ...name, input: encodeValue("a plan", input) }, never);
+    const { randomness } = this.surroundings;
+    const { checker } = this.#options;
+    const name = { workflow, id };
+    const plan = drawPlan(randomness);
+    const input = encodeValue("a plan", { plan, isNew: randomness.chance(newChance) } satisfies Input);
+    const start = (): Routine<boolean> => command(this.link(), workflows, "startRun", { ...name, input }, never);
     this.#open.add(id);
-    if (!(yield* this.#insist((isRepeated) => orTrue(start(plan), isRepeated))))
+    if (!(yield* this.#insist((isRepeated) => orTrue(start(), isRepeated))))
       checker.broken(`the new id ${id} is taken`);
-    const [, mayBeCancelled] = yield* both(this.#signal(name, signalsOf(plan)), this.#cancel(name));
-    const query = { machine: workflows, name: "outcome", input: name } as const;
-    const { value, error } = yield* this.#insist(() => until(link, query, (outcome) => outcome, never));
-    if (yield* this.#insist(() => start(childPlan))) checker.broken(`the id ${id} starts a second run`);
-    const ending = error === undefined ? "completed" : error.split(":")[0];
-    if (!mayBeCancelled.some((is) => ending === (is ? "RunCancelled" : "completed"))) {
-      checker.broken(`the run ${id} ends with ${error ?? "a result, although it was cancelled"}`);
-    }
-    // The function returns a trail.
-    if (error === undefined) checker.completed(id, plan, decodeData(value) as Trail);
-    reached(error === undefined ? "workflows-completed" : "workflows-cancelled");
+    const [sent, cancel] = yield* both(this.#signal(name, drawSignals(plan, randomness)), this.#cancel(name));
+    let outcome = yield* this.#outcomeOf(name);
+    if (endingOf(outcome) === "failed" && stumbles(plan)) outcome = yield* this.#retry(name);
+    if (yield* this.#insist(start)) checker.broken(`the id ${id} starts a second run`);
+    const trail = this.#judge(id, plan, outcome, cancel);
+    if (trail !== undefined) yield* this.#judgeSignals(name, { plan, trail, sent });
     this.#open.delete(id);
   }
 
-  *#signal(name: RunName, count: number): Routine<void> {
-    for (let number = 1; number <= count; number++) {
-      yield* this.#idle(this.surroundings.randomness.pick([0, 1500]));
-      yield* this.#insist((isRepeated) => {
-        const value = encodeValue("a signal", { number, isRepeated } satisfies Signal);
-        return command(this.link(), workflows, "signal", { ...name, name: "go", value }, never);
-      });
+  /** Returns all that the function has got, if that is known. */
+  #judge(id: string, plan: Plan, outcome: StepOutcome, { endings, force }: Cancel): Trail | undefined {
+    const { checker, reached } = this.#options;
+    const ending = endingOf(outcome);
+    if (!endings.includes(ending)) {
+      checker.broken(
+        `the run ${id} should end as ${endings.join(" or ")}, but ends with ${outcome.error ?? "a result"}`,
+      );
+      return undefined;
     }
+    reached(`workflows-${ending}`);
+    if (ending === "completed") {
+      // The function returns a trail.
+      const trail = decodeData(outcome.value) as Trail;
+      checker.completed(id, plan, trail);
+      return trail;
+    }
+    const trail = checker.trailAtRefund(id);
+    if (trail !== undefined) reached("workflows-refunded");
+    // A function that stumbles may throw before it learns of the cancel.
+    else if (!force && !stumbles(plan) && checker.hasBegun(id))
+      checker.broken(`the cancelled run ${id} has not cleaned up`);
+    return trail;
   }
 
-  /** Returns the possible answers to whether the run is cancelled. */
-  *#cancel(name: RunName): Routine<readonly boolean[]> {
-    if (!this.surroundings.randomness.chance(0.15)) return [false];
-    yield* this.#idle(1000);
+  *#judgeSignals(name: RunName, known: Omit<EndedSignals, "stored">): Routine<void> {
+    const { checker, reached } = this.#options;
+    const query = { machine: workflows, name: "read", input: { ...name, from: 0 } } as const;
+    const stored = yield* this.#insist(() => until(this.link(), query, (page) => page?.signals ?? [], never));
+    const mistake = mistakeInSignals({ ...known, stored });
+    if (mistake !== undefined) checker.broken(`the run ${name.id} ${mistake}`);
+    if (stored.length > 0) reached("workflows-signals-left");
+  }
+
+  #outcomeOf(name: RunName): Routine<StepOutcome> {
+    const query = { machine: workflows, name: "outcome", input: name } as const;
+    return this.#insist(() => until(this.link(), query, (outcome) => outcome, never));
+  }
+
+  /** One retry must be enough. */
+  *#retry(name: RunName): Routine<StepOutcome> {
+    const { checker, reached } = this.#options;
+    const retry = (): Routine<boolean> => command(this.link(), workflows, "retry", name, never);
+    checker.repair(name.id);
+    if (yield* this.#insist((isRepeated) => orTrue(retry(), isRepeated))) reached("workflows-retried");
+    else checker.broken(`the failed run ${name.id} is not retried`);
+    return yield* this.#outcomeOf(name);
+  }
+
+  *#signal(to: RunName, names: readonly string[]): Routine<readonly Sent[]> {
+    const { randomness } = this.surroundings;
     const link = this.link();
-    return yield* this.#insist(function* (isRepeated) {
-      const isCancelled = yield* command(link, workflows, "cancel", name, never);
-      return [isCancelled, isCancelled || isRepeated];
+    const sent: Sent[] = [];
+    for (const name of names) {
+      yield* this.#idle(randomness.pick([0, 0, 1200]));
+      yield* this.#insist(function* () {
+        const signal: Signal = { name, number: sent.length, isNew: randomness.chance(newChance) };
+        const call: Sent = { name, answer: "unknown" };
+        sent.push(call);
+        const value = encodeValue("a signal", signal);
+        call.answer = (yield* command(link, workflows, "signal", { ...to, name, value }, never))
+          ? "accepted"
+          : "refused";
+      });
+    }
+    return sent;
+  }
+
+  *#cancel(name: RunName): Routine<Cancel> {
+    const { randomness } = this.surroundings;
+    if (!randomness.chance(0.2)) return { endings: ["completed"], force: false };
+    const force = randomness.chance(0.25);
+    const link = this.link();
+    yield* this.#idle(1000);
+    return yield* this.#insist(function* (isRepeated): Routine<Cancel> {
+      if (yield* command(link, workflows, "cancel", { ...name, force }, never))
+        return { endings: ["cancelled"], force };
+      return { endings: isRepeated ? ["completed", "cancelled"] : ["completed"], force };
     });
   }
 
@@ -118,4 +187,13 @@ export class Starter extends JobCaller {
 /** A repeated call may find what the first one has done. */
 function* orTrue(call: Routine<boolean>, isRepeated: boolean): Routine<boolean> {
   return (yield* call) || isRepeated;
+}
+
+function endingOf({ error }: StepOutcome): Ending {
+  if (error === undefined) return "completed";
+  return error.startsWith("RunCancelled:") ? "cancelled" : "failed";
+}
+
+function stumbles(plan: Plan): boolean {
+  return plan.some(({ kind }) => kind === "stumble");
 }

@@ -1,4 +1,5 @@
 /** Runs of Multi-Paxos whose clients define, start and await workflows. */
+import { WorkflowRunner } from "@synod/client/internal";
 import { newStore, type MachineDefinition } from "@synod/machines/internal";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
 import { Aborts } from "../machines/aborts.ts";
@@ -6,6 +7,7 @@ import { Executions } from "../machines/executions.ts";
 import { hostingCast, type HostingCast } from "../machines/hosting.ts";
 import type { Setting } from "../protocol.ts";
 import { accessOf } from "../protocols/multi/multi.ts";
+import { Deploys } from "./deploys.ts";
 import { ledger } from "./ledger.ts";
 import { Starter } from "./starter.ts";
 import { WorkflowChecker } from "./workflow-checker.ts";
@@ -15,8 +17,13 @@ import { WorkflowInstance, type WorkflowCallerOptions } from "./workflow-instanc
 const skewMs = 10;
 const startMs = Date.UTC(2030, 0, 1);
 
-/** @param machines replace the built-in ones, if a test plants a mistake in them */
-export function workflowCast(setting: Setting, machines: readonly MachineDefinition[]): HostingCast {
+/** These replace the real ones, if a test plants a mistake in them. */
+export interface WorkflowParts {
+  readonly machines?: readonly MachineDefinition[];
+  readonly Runner?: typeof WorkflowRunner;
+}
+
+export function workflowCast(setting: Setting, { machines = [], Runner = WorkflowRunner }: WorkflowParts): HostingCast {
   const { report } = setting;
   const now = (): number => startMs + setting.now() / microsecondsPerMillisecond;
   let watched: WorkflowCallerOptions["watched"] = (session) => session;
@@ -39,13 +46,14 @@ export function workflowCast(setting: Setting, machines: readonly MachineDefinit
   const checker = new WorkflowChecker(report, skewMs);
   const reached = (name: string): void => setting.reached.count(name);
   const shared = { access: accessOf(() => cast.nodes, setting), watched, checker, now, reached };
+  const service = { Runner, deploys: new Deploys(reached) };
   let made = 0;
   return {
     ...cast,
     people: 1 + setting.randomness.stream("workflow-cast").integer(2, 3),
     newCaller(surroundings) {
       const options = { ...shared, surroundings, askReplica: surroundings.send };
-      return ++made === 2 ? new Starter(options) : aborts.endingWith(new WorkflowInstance(options));
+      return ++made === 2 ? new Starter(options) : aborts.endingWith(new WorkflowInstance({ ...options, ...service }));
     },
   };
 }

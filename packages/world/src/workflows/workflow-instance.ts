@@ -1,35 +1,55 @@
 /**
- * An instance of a service, with the real runner of workflows. Its process may pause, close or end without a message, and the next
- * one may have other code. After the faults, it is deployed with code that fits all runs.
+ * An instance of a service, with the real runner of workflows. Its process may pause, report late, close or end without a message,
+ * and the next one may have other code. After the faults, it is deployed with code that fits all runs.
  */
-import { WorkflowRunner } from "@synod/client/internal";
+import type { WorkflowRunner } from "@synod/client/internal";
 import { run } from "@synod/client/internal/routines";
 import { defaultKeepMs } from "@synod/machines/internal";
 import type { Address, ServiceMessage } from "@synod/protocol";
 import { JobCaller, type JobCallerOptions } from "../jobs/job-caller.ts";
-import { errand, type StepCall, type Version } from "./errand.ts";
-import { workflowName, type Plan } from "./plan.ts";
+import { Connection } from "./connection.ts";
+import type { Deploys, Stamped } from "./deploys.ts";
+import { Errand, type StepCall } from "./errand.ts";
+import { workflowName, type Input } from "./plan.ts";
 import type { WorkflowChecker } from "./workflow-checker.ts";
 
 export interface WorkflowCallerOptions extends Omit<JobCallerOptions, "queue"> {
   readonly checker: WorkflowChecker;
 }
 
-const versions: readonly Version[] = ["first", "first", "guarded", "guarded", "longer", "shorter"];
+interface InstanceOptions extends WorkflowCallerOptions {
+  readonly Runner: typeof WorkflowRunner;
+  readonly deploys: Deploys;
+}
+
+/** A call of a step that succeeds. */
+interface Success {
+  readonly label: string;
+  readonly value: string;
+  readonly beganAt: number;
+  readonly endsAt: number;
+}
+
 /** Shorter than in real programs, so that many runs are taken over within seconds. */
 const shortLeaseMs = 1000;
+const longestStepMs = 400;
 
 export class WorkflowInstance extends JobCaller {
   readonly satisfied = true;
   readonly waitsFor = "an instance waits for nothing";
-  readonly #options: WorkflowCallerOptions;
+  readonly #options: InstanceOptions;
   #hasBegun = false;
   /** Begins a pause. It waits for a command, because the answer is then out of date when the process reads it. */
   #pause: (() => void) | undefined;
   /** The messages that have come during the present pause. */
   #unread: (readonly [Address, ServiceMessage])[] | undefined;
+  /** Those of the present process. */
+  #successes: Success[] = [];
+  #isClosing = false;
+  /** A misbehaviour that waits for the next step, because it does most harm while one is under way. */
+  #atNextStep: (() => void) | undefined;
 
-  constructor(options: WorkflowCallerOptions) {
+  constructor(options: InstanceOptions) {
     super(options);
     this.#options = options;
   }
@@ -55,63 +75,121 @@ export class WorkflowInstance extends JobCaller {
   };
 
   #startProcess(): void {
-    const [{ randomness }, { checker, reached }] = [this.surroundings, this.#options];
-    const version = this.isFinishing ? "guarded" : randomness.pick(versions);
-    const service = { version, isUnderWay: checker.isUnderWay, handle: this.#handle };
-    [this.#pause, this.#unread] = [undefined, undefined];
+    const { randomness } = this.surroundings;
+    const { checker, reached, now, deploys, Runner } = this.#options;
+    const version = this.isFinishing ? "guarded" : deploys.draw(randomness);
+    const service = { version, isUnderWay: checker.isUnderWay, isRepaired: checker.isRepaired, handle: this.#handle };
+    const schema = deploys.schemaOf(version);
+    this.#pause = undefined;
+    this.#unread = undefined;
+    this.#successes = [];
+    this.#isClosing = false;
+    this.#atNextStep = undefined;
     const link = this.link(() => {
       if (this.#pause !== undefined) this.after(0.05, this.#pause);
       this.#pause = undefined;
       return () => undefined;
     });
-    const runner = new WorkflowRunner(
-      { ...link, leaseMs: this.isFinishing ? undefined : shortLeaseMs },
+    const connection = new Connection(link.session, now, (outcome, heldBackMs) => {
+      const status: unknown = Object(outcome).answer?.status;
+      if (status === "lost" || (status === "over" && heldBackMs > shortLeaseMs)) reached("workflows-late-reports");
+    });
+    const runner = new Runner(
+      { ...link, session: connection.session, leaseMs: this.isFinishing ? undefined : shortLeaseMs },
       {
         name: workflowName,
         code: version,
-        // Only starters and runs give the inputs.
-        perform: (own, plan) => errand(own, plan as Plan, service),
+        // The input is the output of the schema.
+        perform: (own, input) => new Errand(own, input as Stamped<Input>, service).perform(),
+        input: schema,
+        signals: { go: schema, yes: schema, no: schema },
         concurrency: this.isFinishing ? 100 : randomness.pick([1, 3, 100]),
         keepMs: defaultKeepMs,
-        onError: (_, about) => reached(about === undefined ? "workflows-disturbed" : "workflows-paused"),
+        onError(error, about) {
+          if (about === undefined) reached("workflows-disturbed");
+          else if (String(error).includes(" is paused: ")) reached("workflows-paused");
+        },
       },
     );
-    if (!this.isFinishing) this.#misbehave(runner);
+    if (!this.isFinishing) this.#misbehave(runner, connection);
   }
 
-  #misbehave(runner: WorkflowRunner): void {
+  #misbehave(runner: WorkflowRunner, connection: Connection): void {
     const { randomness } = this.surroundings;
-    this.after(randomness.integer(100, 2000), () => {
-      const way = randomness.pick(["ends", "closes", "pauses"]);
+    const act = (): void => {
+      const way = randomness.pick(["ends", "hurries", "closes", "closes", "pauses", "lags"]);
       if (way === "ends") return this.#restart();
-      if (way === "closes") {
-        const closed = (): void => this.after(0, this.#restart);
-        return run(runner.close(0), closed, (failure) =>
-          this.#options.checker.broken(`close fails: ${String(failure)}`),
-        );
-      }
-      const pauseMs = randomness.integer(0, 3 * shortLeaseMs);
-      this.#pause = () => {
-        const unread: (readonly [Address, ServiceMessage])[] = [];
-        this.#unread = unread;
-        this.process.pause(pauseMs);
-        this.after(pauseMs, () => {
-          // It reads its messages before its timers tell it of the pause.
-          this.#unread = undefined;
-          for (const [from, message] of unread) this.post(from, message);
-          this.#misbehave(runner);
-        });
+      if (way === "hurries") return this.#close(runner, 0, () => undefined);
+      if (way === "closes") return this.#closeInOrder(runner, connection);
+      const recovered = (): void => {
+        connection.troubled();
+        this.#misbehave(runner, connection);
       };
+      if (way === "pauses") return this.#pauseAtCommand(randomness.integer(0, 3 * shortLeaseMs), recovered);
+      const lagMs = randomness.integer(shortLeaseMs, 2 * shortLeaseMs);
+      this.after(lagMs, connection.holdBack());
+      this.after(lagMs, recovered);
+    };
+    this.after(randomness.integer(100, 1500), () => {
+      if (randomness.chance(0.4)) act();
+      else this.#atNextStep = act;
     });
   }
 
+  #pauseAtCommand(pauseMs: number, ended: () => void): void {
+    this.#pause = () => {
+      const unread: (readonly [Address, ServiceMessage])[] = [];
+      this.#unread = unread;
+      this.process.pause(pauseMs);
+      this.after(pauseMs, () => {
+        // It reads its messages before its timers tell it of the pause.
+        this.#unread = undefined;
+        for (const [from, message] of unread) this.post(from, message);
+        ended();
+      });
+    };
+  }
+
+  /** The deadline is long enough for each step. So only one whose lease was in danger may run again. */
+  #closeInOrder(runner: WorkflowRunner, connection: Connection): void {
+    const { checker, reached, now } = this.#options;
+    const closingAt = now();
+    this.#close(runner, 5 * longestStepMs, () => {
+      const safeFrom = connection.troubledAt + shortLeaseMs;
+      for (const { label, value, beganAt, endsAt } of this.#successes) {
+        if (beganAt <= safeFrom) continue;
+        checker.closedAfter(label, value);
+        if (endsAt > closingAt) reached("workflows-closed-in-steps");
+      }
+    });
+  }
+
+  #close(runner: WorkflowRunner, deadlineMs: number, closed: () => void): void {
+    this.#isClosing = true;
+    run(
+      runner.close(deadlineMs),
+      () => {
+        closed();
+        this.after(0, this.#restart);
+      },
+      (failure) => this.#options.checker.broken(`close fails: ${String(failure)}`),
+    );
+  }
+
   readonly #handle = (call: StepCall): Promise<string> => {
-    const [{ randomness }, { checker, now, reached }] = [this.surroundings, this.#options];
+    const { randomness } = this.surroundings;
+    const { checker, now, reached, deploys } = this.#options;
+    const { label, fails } = call;
     const value = checker.begins(call, now());
-    reached(call.label.endsWith("audit") ? "workflows-changed" : "workflows-steps");
+    const durationMs = randomness.integer(0, randomness.pick([0, 0, 50, 50, longestStepMs]));
+    if (this.#isClosing) checker.broken(`the step ${label} begins on an instance that closes`);
+    if (!fails) this.#successes.push({ label, value, beganAt: now(), endsAt: now() + durationMs });
+    if (this.#atNextStep !== undefined) this.after(0, this.#atNextStep);
+    this.#atNextStep = undefined;
+    deploys.works();
+    reached(label.endsWith("audit") ? "workflows-changed" : "workflows-steps");
     return new Promise((resolve, reject) => {
-      const durationMs = randomness.integer(0, randomness.pick([0, 0, 50, 50, 400]));
-      this.after(durationMs, () => (call.fails ? reject(new Error(value)) : resolve(value)));
+      this.after(durationMs, () => (fails ? reject(new Error(value)) : resolve(value)));
     });
   };
 }
