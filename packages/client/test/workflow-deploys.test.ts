@@ -137,6 +137,22 @@ describe("a run that has taken a change", () => {
     await flow.close();
     expect(await cluster.workflow("flow", versions.guarded).result("a")).toEqual([120, 120]);
   });
+
+  test("goes on at once on a new instance, although old ones would take it first", async () => {
+    await using cluster = testCluster();
+    const canary = cluster.workflow("flow", versions.guarded);
+    const ids = Array.from({ length: 20 }, (_, index) => String(index));
+    for (const id of ids) await canary.start(undefined, { id });
+    await cluster.advance(0);
+    await canary.close();
+    for (const version of [versions.old, versions.old, versions.fixedOld]) cluster.workflow("flow", version, quiet);
+    for (const id of ids) await canary.signal(id, "sent");
+    await cluster.advance(60_000);
+    expect(await canary.counts()).toMatchObject({ paused: 20 });
+    cluster.workflow("flow", versions.guarded, { concurrency: 3 });
+    await cluster.advance(0);
+    expect(await canary.counts()).toMatchObject({ completed: 20 });
+  });
 });
 
 describe("a step under way", () => {

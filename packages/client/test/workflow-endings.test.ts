@@ -216,6 +216,66 @@ describe("a cancel", () => {
     ]);
   });
 
+  describe("spares a clean-up that is under way", () => {
+    class Declined extends Error {}
+    const ship = (run: Run, fails: boolean) =>
+      run.step("ship", () => fails && Promise.reject(new Declined()), { attempts: 1 });
+
+    test.each<[string, (run: Run, undo: () => Promise<unknown>) => Promise<unknown>]>([
+      ["in a catch", (run, undo) => ship(run, true).catch(async (error) => (await undo(), Promise.reject(error)))],
+      [
+        "for one class",
+        (run, undo) =>
+          ship(run, true).catch(async (error) => (error instanceof Declined && (await undo()), Promise.reject(error))),
+      ],
+      ["in a finally after success", (run, undo) => ship(run, false).finally(undo)],
+    ])("%s", async (_, perform) => {
+      await using cluster = testCluster();
+      const done: string[] = [];
+      const undo = async (run: Run) => {
+        for (const name of ["refund", "release"]) {
+          await run.step(name, ({ attempt }) => (attempt === 1 ? Promise.reject(new Error("down")) : done.push(name)));
+        }
+      };
+      const flow = cluster.workflow("flow", (run) => perform(run, () => undo(run)), { errors: { Declined }, ...quiet });
+      for (const delayMs of [0, 1600]) {
+        const { id } = await flow.start();
+        await cluster.advance(delayMs);
+        expect(await flow.cancel(id)).toBe(true);
+        await cluster.advance(10_000);
+        expect([done.splice(0), (await flow.get(id))?.state]).toEqual([["refund", "release"], "cancelled"]);
+      }
+    });
+
+    test("but no step behind an ignored error", async () => {
+      await using cluster = testCluster();
+      const flow = cluster.workflow(
+        "flow",
+        async (run) => (await ship(run, true).catch(String), run.step("charge", forever)),
+      );
+      const { id, result } = await flow.start();
+      await cluster.advance(0);
+      await flow.cancel(id);
+      await expect(result()).rejects.toThrow(RunCancelled);
+    });
+  });
+
+  test("gives the function the result of a step that has ended before the instance has heard of it", async () => {
+    await using cluster = testCluster();
+    const charged = Promise.withResolvers<string>();
+    const refunded: string[] = [];
+    const flow = cluster.workflow("flow", async (run) => {
+      const payment = await run.step("charge", () => charged.promise);
+      await run.waitFor("shipped").finally(() => run.step("refund", () => refunded.push(payment)));
+    });
+    const { id } = await flow.start();
+    await cluster.advance(0);
+    await flow.cancel(id);
+    charged.resolve("payment 1");
+    await cluster.advance(0);
+    expect([refunded, (await flow.get(id))?.state]).toEqual([["payment 1"], "cancelled"]);
+  });
+
   test("whose clean-up fails leaves a failed run, which a retry ends as cancelled", async () => {
     await using cluster = testCluster();
     let isDown = true;

@@ -24,6 +24,8 @@ export interface WorkerSettings {
     ended: (error?: string, isFinal?: boolean) => void,
     mayStart: () => boolean,
   ) => void;
+  /** Called before it asks for this many jobs. A command that is sent now runs right before that. */
+  readonly beforeAsking?: (wanted: number) => void;
   /** Receives lost jobs and failed calls. The worker continues. */
   readonly onError: (error: unknown) => void;
 }
@@ -82,6 +84,7 @@ export class WorkerLoop {
   #blockedAt = -Infinity;
   #limitedUntil = 0;
   #hasWaiting = false;
+  #mustAsk = false;
   #isWatching = false;
   #changed = new Wait();
   #stopTicks: (() => void) | undefined;
@@ -103,6 +106,13 @@ export class WorkerLoop {
   *close(deadlineMs: number): Routine<void> {
     if (this.#successor === undefined) yield* this.#close(deadlineMs);
     else yield* both(this.#close(deadlineMs), this.#successor.close(deadlineMs));
+  }
+
+  /** Asks for jobs as soon as it has room, although it knows of none. */
+  ask(): void {
+    this.#mustAsk = true;
+    this.#changed.end();
+    this.#successor?.ask();
   }
 
   *#close(deadlineMs: number): Routine<void> {
@@ -160,7 +170,8 @@ export class WorkerLoop {
   }
 
   get #wantsJobs(): boolean {
-    return this.#hasWaiting && this.#room > 0 && (this.#lease === 0 || this.#link.time.now() >= this.#limitedUntil);
+    const mayGetOne = this.#hasWaiting || this.#mustAsk;
+    return mayGetOne && this.#room > 0 && (this.#lease === 0 || this.#link.time.now() >= this.#limitedUntil);
   }
 
   /** Whether the process was blocked since the last extension. If not, a late extension is the fault of an outage. */
@@ -193,6 +204,10 @@ export class WorkerLoop {
       wanted: wereHeldBack || onlyExtends ? 0 : Math.min(this.#room, jobLimits.pageJobs),
     };
     const sentAt = this.#link.time.now();
+    if (report.wanted > 0) {
+      this.#mustAsk = false;
+      this.#settings.beforeAsking?.(report.wanted);
+    }
     try {
       const { isLost, lease, jobs, hasWaiting, isLimited } = yield* command(
         this.#link,

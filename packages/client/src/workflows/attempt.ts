@@ -22,7 +22,9 @@ export interface Attempt {
   readonly hasTimeout: boolean;
   /** Fires its signal. Its outcome then does not count. */
   readonly abort: (reason: unknown) => void;
-  /** Ends when its function has returned, which may be long after an abort. */
+  /** Fires its signal for a cancel. A result still counts, because the clean-up may need it. `ended` is called only for that. */
+  readonly interrupt: (reason: unknown) => void;
+  /** Ends when its function has returned. */
   readonly returned: Wait;
 }
 
@@ -52,6 +54,7 @@ export function beginAttempt(
   const returned = new Wait();
   const fire = (reason: unknown): void => context.runInAsyncScope(() => aborted.abort(reason));
   let isOver = false;
+  let isInterrupted = false;
   const end = (event?: AttemptEnd): void => {
     if (isOver) return;
     isOver = true;
@@ -59,6 +62,7 @@ export function beginAttempt(
     if (event !== undefined) ended(event);
   };
   const fail = (thrown: unknown, isFinal = isFinalError(thrown)): void => {
+    if (isInterrupted) return end();
     const outcome = failureOf(thrown, errors);
     if (isFinal || attempt >= attempts) end({ type: "settle", key, outcome });
     else end({ type: "backoff", key, error: outcome.error, backoffMs });
@@ -86,12 +90,16 @@ export function beginAttempt(
     },
   };
   // The caller is in the middle of an answer of its session, which the step may use, too.
-  void inContext(context, () => isOver || !mayStart() || perform(given))
+  void inContext(context, () => (isOver || isInterrupted || !mayStart() ? end() : perform(given)))
     .then(succeed, fail)
     .then(() => returned.end());
   const abort = (reason: unknown): void => {
     end();
     fire(reason);
   };
-  return { hasTimeout: timeoutMs !== undefined, abort, returned };
+  const interrupt = (reason: unknown): void => {
+    isInterrupted = true;
+    fire(reason);
+  };
+  return { hasTimeout: timeoutMs !== undefined, abort, interrupt, returned };
 }

@@ -11,6 +11,7 @@ import { run, Wait, type Routine } from "../base/routine.ts";
 import { Cancelled, Closed, CommandRefused } from "../errors.ts";
 import { command, pauseMs, rethrow, type Link } from "../jobs/link.ts";
 import { beginAttempt, type Attempt, type AttemptEnd } from "./attempt.ts";
+import { cleanUpOf, mayCleanUp } from "./clean-up.ts";
 import type { History, Replay } from "./replay.ts";
 import { performRun } from "./run.ts";
 import type { Definition } from "./types.ts";
@@ -18,7 +19,13 @@ import { outputFor, type Sent } from "./values.ts";
 
 export type LoadedRun = Omit<RunPage, "state" | "startedAt" | "endedAt" | "job" | "next">;
 
-/** `overshot`: the outcome of a call has ended a cancelled function, so that it could not get its cancel. */
+/** The outcome of an attempt that the machine does not have. */
+export interface Finished {
+  readonly key: string;
+  readonly outcome: StepOutcome;
+}
+
+/** `overshot`: an outcome that came with the cancel has ended a cancelled function, so that it could not get its cancel. */
 export type ExecutionEnd = Exclude<Receipt["status"], "held" | "cancelled"> | "overshot";
 
 /** What the executions of one instance share. */
@@ -27,6 +34,7 @@ export interface Instance {
   readonly definition: Definition;
   /** Fires when the instance begins to close. */
   readonly closing: AbortSignal;
+  readonly newReplay: () => Replay;
 }
 
 /** The job of a run, while this instance has it. */
@@ -42,13 +50,15 @@ const defaultAbortMs = 5000;
 const lateMs = 600_000;
 
 export class Execution {
+  /** After a cancel has ended it: the results for the next execution. */
+  finished: readonly Finished[] = [];
   readonly #instance: Instance;
   readonly #job: HeldJob;
-  readonly #run: LoadedRun;
+  readonly #run: LoadedRun & { readonly finished: readonly Finished[] };
   readonly #replay: Replay;
   #revision: number;
   /** The outcomes of attempts that the function has not got yet. */
-  readonly #ended: { readonly key: string; readonly outcome: StepOutcome }[] = [];
+  readonly #ended: Finished[] = [];
   /** The news of the last answer. The machine repeats what the function does not take of it. */
   #news: Pick<Receipt, "arrivals" | "hasSignals"> = { arrivals: [] };
   readonly #attempts = new Map<string, Attempt>();
@@ -59,7 +69,12 @@ export class Execution {
   #changed = new Wait();
 
   /** @param loaded its journal begins at the position of the replay */
-  constructor(instance: Instance, job: HeldJob, loaded: LoadedRun, replay: Replay) {
+  constructor(
+    instance: Instance,
+    job: HeldJob,
+    loaded: LoadedRun & { readonly finished: readonly Finished[] },
+    replay: Replay,
+  ) {
     this.#instance = instance;
     this.#job = job;
     this.#run = loaded;
@@ -107,34 +122,69 @@ export class Execution {
     const replay = this.#replay;
     const { journal, open, arrivals, signals, isCancelling } = this.#run;
     const history = { journal: journal.map(decodeEntry), open };
-    yield* replay.position === 0 ? this.#start(history) : replay.catchUp(history);
+    yield* replay.position === 0 ? this.#start(replay, history) : replay.catchUp(history);
     if (!isCancelling || replay.isCancelled || replay.ending !== undefined) {
       this.#news = { arrivals, hasSignals: signals.length > 0 };
       return true;
     }
-    // These commands have run, so the function must know of them to undo them.
-    for (const arrival of arrivals) if (partsOfKey(arrival.key).kind === "call") yield* replay.receive(arrival);
-    const { ending } = this.#replay;
-    if (ending === undefined) yield* replay.cancel();
-    return ending?.type !== "end";
+    return yield* this.#cancel(history.journal);
   }
 
-  *#start(history: History): Routine<void> {
+  *#cancel(journal: History["journal"]): Routine<boolean> {
+    const replay = this.#replay;
+    const given: Finished[] = [];
+    // These commands and steps have taken effect, so the function must know of them to undo them.
+    for (const { key, outcome } of this.#run.arrivals) {
+      if (partsOfKey(key).kind !== "call" || outcome === undefined || replay.ending !== undefined) continue;
+      given.push({ key, outcome });
+      yield* replay.receive({ key, outcome });
+    }
+    for (const { key, outcome } of this.#run.finished) {
+      if (!replay.pending.has(key) || replay.ending !== undefined) continue;
+      given.push({ key, outcome });
+      yield* replay.settle(key, outcome);
+    }
+    const { ending, pending } = replay;
+    if (ending?.type === "pause") return true;
+    const atStake =
+      ending === undefined
+        ? [...pending].filter(([, each]) => mayCleanUp(each)).map(([key]) => key)
+        : given.map(({ key }) => key);
+    const entries = [
+      ...journal,
+      ...(ending === undefined ? given : []).map(({ key, outcome }) => ({ key, ...outcome })),
+    ];
+    const cleanUp = atStake.length === 0 ? new Set() : yield* cleanUpOf(entries, (some) => this.#trial(some));
+    const spared = atStake.filter((key) => cleanUp.has(key));
+    if (ending === undefined) yield* replay.cancel(spared);
+    else if (spared.length < atStake.length) return false;
+    // The clean-up is done. Its cause is no failure of the cancelled run.
+    else replay.ending = { ...ending, failedSteps: [] };
+    return true;
+  }
+
+  *#trial(journal: History["journal"]): Routine<Replay> {
+    const trial = this.#instance.newReplay();
+    yield* this.#start(trial, { journal, open: [] });
+    return trial;
+  }
+
+  *#start(replay: Replay, history: History): Routine<void> {
     const { definition, closing } = this.#instance;
     const { id, token } = this.#run;
-    const input = yield* this.#input();
+    const input = yield* this.#input(replay);
     if (input === undefined) return;
     const start = { id, token, input: decodeData(input), closing };
-    yield* this.#replay.catchUp(history, () => performRun(definition, start, this.#replay));
+    yield* replay.catchUp(history, () => performRun(definition, start, replay));
   }
 
   /** Undefined if the schema refuses it. */
-  *#input(): Routine<string | undefined> {
+  *#input(replay: Replay): Routine<string | undefined> {
     const { input: schema } = this.#instance.definition;
     const { id, input, checked, checkedBy, output } = this.#run;
     const check = (sent: Sent): Promise<string> | undefined => schema && outputFor(schema, sent, `the run ${id}`);
-    const accepted = yield* this.#replay.accept({ value: input, checked, checkedBy, output }, check);
-    if (accepted?.isNew === true) this.#replay.events.push({ type: "output", key: inputKey, value: accepted.value });
+    const accepted = yield* replay.accept({ value: input, checked, checkedBy, output }, check);
+    if (accepted?.isNew === true) replay.events.push({ type: "output", key: inputKey, value: accepted.value });
     return accepted?.value;
   }
 
@@ -274,11 +324,17 @@ export class Execution {
     const { link, definition } = this.#instance;
     const { abortMs = defaultAbortMs } = link;
     const attempts = [...this.#attempts.values()];
-    this.#abortAttempts(cancelledError({ workflow: definition.name, id: this.#run.id }));
-    if (attempts.length === 0 || abortMs === 0) return "stale";
-    const returned = new AbortController();
-    run(allReturned(attempts), () => returned.abort(), rethrow);
-    yield* pause(link, abortMs, AbortSignal.any([returned.signal, this.#job.lost]));
+    const reason = cancelledError({ workflow: definition.name, id: this.#run.id });
+    for (const { interrupt } of attempts) interrupt(reason);
+    if (attempts.length > 0 && abortMs > 0) {
+      const returned = new AbortController();
+      run(allReturned(attempts), () => returned.abort(), rethrow);
+      yield* pause(link, abortMs, AbortSignal.any([returned.signal, this.#job.lost]));
+    }
+    const unstored = this.#replay.events.flatMap((event) =>
+      event.type === "settle" && event.outcome !== undefined ? { key: event.key, outcome: event.outcome } : [],
+    );
+    this.finished = [...unstored, ...this.#ended].filter(({ outcome }) => outcome.error === undefined);
     return "stale";
   }
 

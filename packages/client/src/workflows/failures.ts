@@ -23,12 +23,17 @@ export class Failures {
     this.#all.push(failure);
   }
 
-  /** The failures that the thrown error contains, and those that no question has followed. */
-  behind(thrown: unknown, questions: number): FailedStep[] {
+  /** The failures that the thrown error contains, and those that no question has followed. It leaves out the first `skipped`. */
+  behind(thrown: unknown, questions: number, skipped: number): FailedStep[] {
     const contained = new Set([...partsOf(thrown)].map((part) => this.#all.findLast(({ error }) => error === part)));
     return this.#all
+      .slice(skipped)
       .filter((failure) => contained.has(failure) || failure.questions === questions)
       .map(({ key, child, questions: before }) => ({ key, child, isHandled: before < questions }));
+  }
+
+  has(thrown: unknown): boolean {
+    return this.#all.some(({ error }) => error === thrown);
   }
 
   /** The error of one of the failures from this count on, if there is one. */

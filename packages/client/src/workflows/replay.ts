@@ -84,6 +84,7 @@ export class Replay {
   #isInTurn = false;
   /** The error that the function has got for its cancel. */
   #cancel: Error | undefined;
+  #failuresAtCancel = 0;
   /** How a cancelled function has ended, with the number of its failures by then. Other branches may still clean up. */
   #concluded: (Conclusion & { readonly failures: number }) | undefined;
 
@@ -98,6 +99,15 @@ export class Replay {
 
   get isCancelled(): boolean {
     return this.#cancel !== undefined;
+  }
+
+  /** Whether the function has ended by throwing its cancel; or, if it has none, the error of a step or an error with that cause. */
+  get hasRethrown(): boolean {
+    const concluded = this.#concluded;
+    if (concluded !== undefined) return "thrown" in concluded && partsOf(concluded.thrown).has(this.#cancel);
+    if (this.mistake === undefined) return false;
+    const { error } = this.mistake;
+    return this.#failures.has(error) || (error instanceof Error && this.#failures.has(error.cause ?? error));
   }
 
   /**
@@ -120,7 +130,7 @@ export class Replay {
       if (kind === "changed") {
         if (this.#unasked.delete(key) && !this.#host.follows(entry.value)) return this.#lack(key);
       } else if (this.ending !== undefined) return this.#diverge(key);
-      else if (kind === "cancel") yield* this.#throwCancel();
+      else if (kind === "cancel") yield* this.#throwCancel(valueOf(entry) as string[]);
       else if (this.pending.has(key)) yield* this.#give(key, entry);
       else return this.#diverge(key);
     }
@@ -169,10 +179,10 @@ export class Replay {
     else yield* this.#give(key, outcome, { type: "take", key, order: offer.order }, offer.checked);
   }
 
-  /** Throws RunCancelled wherever the function waits. */
-  *cancel(): Routine<void> {
-    this.events.push({ type: "cancel", key: cancelKey });
-    yield* this.#throwCancel();
+  /** Throws RunCancelled wherever the function waits, except at the spared steps. */
+  *cancel(spared: readonly string[]): Routine<void> {
+    this.events.push({ type: "cancel", key: cancelKey, spared });
+    yield* this.#throwCancel(spared);
   }
 
   ask(question: Question): Promise<unknown> {
@@ -312,14 +322,15 @@ export class Replay {
   }
 
   /** The machine has dropped the open steps, so what the function has asked for until now never happens. */
-  *#throwCancel(): Routine<void> {
+  *#throwCancel(spared: readonly string[]): Routine<void> {
     const error = (this.#cancel = this.#host.cancelled());
-    const pending = [...this.pending.values()];
+    const dropped = [...this.pending].filter(([key]) => !spared.includes(key));
+    this.#failuresAtCancel = this.#failures.count;
     this.#unasked.delete(cancelKey);
-    this.pending.clear();
+    for (const [key] of dropped) this.pending.delete(key);
     this.#waits.clear();
-    this.events = this.events.filter(({ type }) => facts.has(type));
-    yield* this.#turn(() => pending.forEach(({ reject }) => reject(error)));
+    this.events = this.events.filter(({ type, key }) => facts.has(type) || spared.includes(key));
+    yield* this.#turn(() => dropped.forEach(([, { reject }]) => reject(error)));
   }
 
   /** The two callbacks are neighbours, so only the microtasks of the first run between them. */
@@ -378,7 +389,7 @@ export class Replay {
   }
 
   #fail(error: unknown): void {
-    const failedSteps = this.#failures.behind(error, this.#questions);
+    const failedSteps = this.#failures.behind(error, this.#questions, this.#failuresAtCancel);
     const failure = failureOf(error, this.#host.errors);
     const outcome = { ...failure, error: failedChildrenIn(failedSteps) + failure.error };
     this.mistake = { error };

@@ -1,12 +1,19 @@
 /** The part of an instance that works on the runs of one workflow. It takes their jobs as any worker does. */
 import { cancelledError, decodeData, runQueueOf, workflows } from "@synod/machines/internal";
-import type { Lineage, RunJob, RunPage, TakenJob } from "@synod/machines/internal";
+import type { AnswerOf, Lineage, RunJob, RunPage, TakenJob } from "@synod/machines/internal";
 import { pause } from "../base/pause.ts";
 import { run, type Routine } from "../base/routine.ts";
 import { Closed } from "../errors.ts";
 import { command, pauseMs, rethrow, until, type Link } from "../jobs/link.ts";
 import { WorkerLoop } from "../jobs/worker-loop.ts";
-import { Execution, type ExecutionEnd, type HeldJob, type LoadedRun } from "./execution.ts";
+import {
+  Execution,
+  type ExecutionEnd,
+  type Finished,
+  type HeldJob,
+  type Instance,
+  type LoadedRun,
+} from "./execution.ts";
 import { loadRun } from "./load.ts";
 import { Replay } from "./replay.ts";
 import type { Definition } from "./types.ts";
@@ -24,6 +31,8 @@ export class WorkflowRunner {
   /** With the ids of their runs. */
   readonly #executions = new Map<Execution, string>();
   readonly #waiting: WaitingReplays;
+  /** Whether other code may have paused runs that this one has not tried. */
+  #mayAdopt = false;
   readonly #closing = new AbortController();
   readonly #closed = new AbortController();
 
@@ -54,8 +63,23 @@ export class WorkflowRunner {
       concurrency,
       visibilityTimeoutMs: link.leaseMs ?? leaseMs,
       start: (job, lost, ended, mayStart) => run(this.#work({ ...job, lost: lost.signal, mayStart }), ended, rethrow),
+      beforeAsking: (wanted) => run(this.#adopt(wanted), () => undefined, rethrow),
       onError: (error) => void (this.#closing.signal.aborted || link.isClosed() || onError(error)),
     });
+  }
+
+  *#adopt(wanted: number): Routine<void> {
+    if (!this.#mayAdopt) return;
+    const { name: workflow, code } = this.#definition;
+    const { signal } = this.#closing;
+    this.#mayAdopt = false;
+    try {
+      const untried = yield* command(this.#link, workflows, "adopt", { workflow, code, wanted }, signal);
+      if (untried > wanted) this.#mayAdopt = true;
+    } catch (failure) {
+      this.#mayAdopt = yield* this.#recover(failure, signal);
+    }
+    if (this.#mayAdopt) this.#loop?.ask();
   }
 
   /** Returns why the job is not done, if it is not. */
@@ -66,6 +90,7 @@ export class WorkflowRunner {
     const data = decodeData(job.data) as RunJob;
     const [id] = data;
     let status: ExecutionEnd | undefined;
+    let finished: readonly Finished[] = [];
     // If the run is not as new as its job says, the first report finds that out, before any step begins.
     for (let fresh = newRun(job, data); !lost.aborted; fresh = undefined) {
       try {
@@ -74,7 +99,12 @@ export class WorkflowRunner {
         const loaded = fresh ?? (yield* this.#load(job, id, replay.position, lost));
         if (replay.position > 0 && generation !== link.generation?.()) continue;
         if (loaded === undefined) return undefined;
-        status = yield* this.#perform(job, status === "overshot" ? { ...loaded, arrivals: [] } : loaded, replay);
+        // A cancel needs the whole journal.
+        if (loaded.isCancelling && !replay.isCancelled && replay.position > 0) continue;
+        const known = status === "overshot" ? { ...loaded, arrivals: [], finished: [] } : { ...loaded, finished };
+        const execution = new Execution(this.#instanceFor(id), job, known, replay);
+        status = yield* this.#perform(execution, id);
+        finished = execution.finished;
         if (status === "waiting") this.#waiting.keep(loaded.token, replay);
         if (status === "waiting" || status === "over") return undefined;
         if (status === "lost") break;
@@ -97,10 +127,13 @@ export class WorkflowRunner {
     });
   }
 
-  *#perform(job: HeldJob, loaded: LoadedRun, replay: Replay): Routine<ExecutionEnd> {
-    const instance = { link: this.#link, definition: this.#definition, closing: this.#closing.signal };
-    const execution = new Execution(instance, job, loaded, replay);
-    this.#executions.set(execution, loaded.id);
+  #instanceFor(id: string): Instance {
+    const newReplay = (): Replay => this.#newReplay(id);
+    return { link: this.#link, definition: this.#definition, closing: this.#closing.signal, newReplay };
+  }
+
+  *#perform(execution: Execution, id: string): Routine<ExecutionEnd> {
+    this.#executions.set(execution, id);
     try {
       return yield* execution.perform();
     } finally {
@@ -122,9 +155,15 @@ export class WorkflowRunner {
   *#follow(): Routine<void> {
     const { name: workflow, keepMs, code } = this.#definition;
     const { signal } = this.#closed;
-    const query = { machine: workflows, name: "alerts", input: workflow } as const;
+    const query = { machine: workflows, name: "alerts", input: { workflow, code } } as const;
     let known = 0;
-    const pass = ({ count, ids }: { readonly count: number; readonly ids: readonly string[] }): undefined => {
+    let knownPauses = 0;
+    const pass = ({ count, ids, pauses }: AnswerOf<(typeof workflows)["queries"]["alerts"]>): undefined => {
+      if (pauses !== knownPauses) {
+        knownPauses = pauses;
+        this.#mayAdopt = true;
+        this.#loop?.ask();
+      }
       const news = count - known;
       const alerted = news < 0 || news > ids.length ? undefined : ids.slice(ids.length - news);
       known = count;

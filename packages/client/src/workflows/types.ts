@@ -36,7 +36,7 @@ export interface StepAttempt {
   readonly key: string;
   /** 1 for the first attempt. One that its instance did not survive is repeated with the same number. */
   readonly attempt: number;
-  /** Fires at the timeout, at a cancel, when the run is completed, and when this instance has lost it. The outcome then does not count. */
+  /** Fires at the timeout, at a cancel, when the run is completed, and when this instance has lost it. */
   readonly signal: AbortSignal;
 }
 

@@ -42,7 +42,9 @@ function noteCode(workflow: StoredWorkflow, code: string): void {
   if (!codes.has(code)) codes.set(code, workflow.lastCode);
   workflow.lastCode = code;
   const [oldest = ""] = codes.keys();
-  if (codes.size > workflowLimits.codes) codes.delete(oldest);
+  if (codes.size <= workflowLimits.codes) return;
+  codes.delete(oldest);
+  workflow.pauses.delete(oldest);
 }
 
 /** The first version is left out: if it has a change, the code from before that is unknown, and this may be it. */
@@ -61,6 +63,36 @@ export function resumePaused(all: Workflows, { workflow, from }: Page, context: 
     Life.of(all, { workflow, id: run.id }, context)?.resume();
   }
   if (next !== undefined) context.after(0).resumePaused({ workflow, from: next });
+}
+
+export function notePause({ run, workflow }: Life, code: string): void {
+  if (run.pausedBy?.includes(code) !== true) run.pausedBy = [...(run.pausedBy ?? []), code];
+  workflow.pauses.set(code, (workflow.pauses.get(code) ?? 0) + 1);
+}
+
+/** Changes whenever other code pauses a run. */
+export function pausesByOthers({ pauses }: StoredWorkflow, code: string): number {
+  return pauses.entries().reduce((sum, [each, count]) => (each === code ? sum : sum + count), 0);
+}
+
+/**
+ * Resumes paused runs that this code has not tried, and returns their number. The instance asks for jobs right behind this command,
+ * so that it gets them before the instances that have paused them.
+ */
+export function adopt(
+  all: Workflows,
+  { workflow, code, wanted }: { readonly workflow: string; readonly code: string; readonly wanted: number },
+  context: WorkflowContext,
+): number {
+  let count = 0;
+  for (let from: number | undefined = 0; from !== undefined && count < wanted;) {
+    const { runs, next } = runsFrom(workflowOf(all, workflow), { states: ["paused"], from });
+    const untried = runs.filter(({ job, pausedBy }) => job === "" && pausedBy?.includes(code) !== true);
+    for (const { id } of untried.slice(0, wanted - count)) Life.of(all, { workflow, id }, context)?.resume();
+    count += untried.length;
+    from = next;
+  }
+  return count;
 }
 
 /** Applies a new `keepMs` to the runs that have ended. */

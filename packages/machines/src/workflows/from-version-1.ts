@@ -6,6 +6,7 @@ export function fromVersion1(all: Workflows): Workflows {
   for (const workflow of all.values()) {
     workflow.codes = new Map();
     workflow.lastCode = "";
+    workflow.pauses = new Map();
     for (const run of workflow.runs.values()) {
       convert(run);
       for (const [key, { child: id }] of Object.entries(run.open ?? {})) {

@@ -88,8 +88,10 @@ export type Ask =
 
 export type StepEvent = { readonly key: string } & (
   | Ask
-  /** The function has taken a change, or has got RunCancelled. */
-  | { readonly type: "changed" | "cancel" }
+  /** The function has taken a change. */
+  | { readonly type: "changed" }
+  /** It has got RunCancelled for all open steps, except those of a clean-up that was under way. */
+  | { readonly type: "cancel"; readonly spared: readonly string[] }
   /** Without an outcome, it is the one that has arrived. */
   | { readonly type: "settle"; readonly outcome?: StepOutcome | undefined }
   | { readonly type: "backoff"; readonly error: string; readonly backoffMs: number }

@@ -10,6 +10,7 @@ import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "./journ
 import { encodeValue, workflowLimits } from "./limits.ts";
 import { arrivalsOf } from "./arrivals.ts";
 import { cancelledOutcome } from "./cancel.ts";
+import { notePause } from "./deploys.ts";
 import { sizeOfSignal } from "./signals.ts";
 import { Life, type StoredRun, type StoredStep, type WorkflowContext, type Workflows } from "./run-state.ts";
 
@@ -80,9 +81,9 @@ function apply(life: Life, event: StepEvent, { code }: RunReport): void {
       open(life, key);
       return settle(life, key, { value: code });
     case "cancel":
-      life.closeSteps();
+      life.closeSteps(event.spared);
       open(life, key);
-      return settle(life, key, { value: "" });
+      return settle(life, key, { value: encodeValue("the steps of a clean-up", event.spared) });
     case "sleep":
       return setTimer(life, key, open(life, key), event.durationMs);
     case "signal":
@@ -246,6 +247,7 @@ function giveUp(life: Life, ending: Ending, { job, code, staysOn }: RunReport): 
       return life.resume();
     case "pause":
       life.pause(String(ending.error).slice(0, jobLimits.errorLength));
+      notePause(life, code);
       break;
     case "end":
       end(life, ending, code);

@@ -77,6 +77,8 @@ export interface StoredRun {
   /** Why it is paused, and how often that has happened since an instance has started. */
   pause?: string | undefined;
   pauses?: number;
+  /** The versions of the function that have paused it since it last went on. */
+  pausedBy?: string[] | undefined;
   /** Resumes or forgets it. */
   timer?: number | undefined;
 }
@@ -93,6 +95,8 @@ export interface StoredWorkflow {
   codes: Map<string, string>;
   /** The version of the instance that has started last. */
   lastCode: string;
+  /** How often each version has paused a run. */
+  pauses: Map<string, number>;
   /** The last runs that got news while an instance may have had them, and the number of all such events. */
   alerts: { readonly count: number; readonly ids: readonly string[] };
 }
@@ -134,6 +138,7 @@ export function newWorkflow(name: string): StoredWorkflow {
     keepMs: defaultKeepMs,
     codes: new Map(),
     lastCode: "",
+    pauses: new Map(),
     alerts: { count: 0, ids: [] },
   };
 }
@@ -222,6 +227,7 @@ export class Life {
     this.#unlist();
     this.run.state = state;
     if (this.run.pause !== undefined) this.run.pause = undefined;
+    if (this.run.pausedBy !== undefined) this.run.pausedBy = undefined;
     this.#list();
   }
 
@@ -352,11 +358,14 @@ export class Life {
   }
 
   /** Drops its open steps. Its signals stay, so that one can see what it has not taken. */
-  closeSteps(): void {
+  closeSteps(spared: readonly string[] = []): void {
     const { run } = this;
-    run.openCount = 0;
-    for (const { timer } of Object.values(run.open ?? {})) if (timer !== undefined) this.context.cancel(timer);
-    for (const field of ["open", "arrived", "listening"] as const) if (run[field] !== undefined) run[field] = undefined;
+    if (run.listening !== undefined) run.listening = undefined;
+    for (const [key, { timer }] of Object.entries(run.open ?? {})) {
+      if (spared.includes(key)) continue;
+      if (timer !== undefined) this.context.cancel(timer);
+      this.closeStep(key);
+    }
   }
 
   #setTimer(timer: number | undefined): void {

@@ -5,7 +5,7 @@ import { decodeData } from "../jobs/job-data.ts";
 import { runQueueOf } from "../jobs/queue-state.ts";
 import { queues } from "../jobs/queues.ts";
 import { cancel } from "./cancel.ts";
-import { join, keepAnew, resumePaused } from "./deploys.ts";
+import { adopt, join, keepAnew, pausesByOthers, resumePaused } from "./deploys.ts";
 import { notFound } from "./errors.ts";
 import { failureOf } from "./failure.ts";
 import { fromVersion1 } from "./from-version-1.ts";
@@ -29,6 +29,7 @@ export const workflows = defineMachine(import.meta, {
     remove,
     // Instances send the following commands.
     join,
+    adopt,
     advance,
     finish,
     pauseAborted,
@@ -53,7 +54,10 @@ export const workflows = defineMachine(import.meta, {
     counts: (all, name: string) => (all.get(name) ?? newWorkflow(name)).counts,
     summaries: (all, after: string) =>
       pageByName(all, after, (name, { counts }): WorkflowSummary => ({ name, counts })),
-    alerts: (all, name: string) => (all.get(name) ?? newWorkflow(name)).alerts,
+    alerts(all, { workflow: name, code }: Readonly<Record<"workflow" | "code", string>>) {
+      const workflow = all.get(name) ?? newWorkflow(name);
+      return { ...workflow.alerts, pauses: pausesByOthers(workflow, code) };
+    },
     outcome(all, { workflow, id }: RunName): StepOutcome | undefined {
       const run = all.get(workflow)?.runs.get(id);
       if (run === undefined) throw notFound(workflow, id);
