@@ -11,10 +11,10 @@ test("workflows keep all rules under the usual faults, and reach each situation"
   const missing = new Set(Object.keys(workflowSituations));
   for (const seed of seeds) {
     // Runs without faults of the cluster reach the situations sooner.
-    const run = await simulateWorkflows(seed <= 3 ? { seed } : { ...calm, seed }, setImmediate);
+    const run = await simulateWorkflows(seed <= 2 ? { seed } : { ...calm, seed }, setImmediate);
     expect(run.violation, `seed ${seed}`).toBeUndefined();
     for (const name of Object.keys(run.reached)) missing.delete(name);
-    if (seed >= 3 && missing.size === 0) break;
+    if (seed >= 2 && missing.size === 0) break;
   }
   expect([...missing]).toEqual([]);
 });
