@@ -112,6 +112,8 @@ test.each<readonly [string, readonly SeenNode[], readonly string[]]>([
   ["a broken link", third({ all: { connectedNodes: "1" } }), ["warning apart 3,2"]],
   ["a node slightly behind", third({ all: { delivered: 3976 } }), []],
   ["a node that does not know how far behind it is", third({ all: { delivered: 9, known: 9 } }), ["warning behind 3"]],
+  ["a wrong clock", third({ all: { clockAheadMs: -5000 } }), ["warning clock 3"]],
+  ["no time", third({ all: { lacksTime: true } }), ["critical clock 3"]],
   ["other commands", third({ all: { differentNodes: "1,2" } }), ["critical different 3,1,2"]],
   [
     "another state",

@@ -5,6 +5,7 @@ import * as Exit from "effect/Exit";
 import * as Scope from "effect/Scope";
 import type { Retrying, WorkerMessage } from "./control.ts";
 import type { ActorError } from "./errors.ts";
+import { newClockMemory } from "./node-clock.ts";
 import { pause, runFork } from "./real-time.ts";
 import { failAllRoles, restartDelayMs, retryDelayMs, type Child } from "./child.ts";
 import type { Signers } from "./signing.ts";
@@ -26,6 +27,8 @@ export class Children {
   readonly #receive: Receive;
   readonly #workers: Threads = new Map();
   readonly #participants = new Map<Endpoint, Participant>();
+  /** By node, because all threads of a node share one. */
+  readonly #clocks = new Map<number, SharedArrayBuffer>();
 
   constructor(settings: SupervisorSettings, scope: Scope.Scope, signers: Signers | undefined, receive: Receive) {
     this.#settings = settings;
@@ -92,7 +95,16 @@ export class Children {
         catch: (cause) => actorError(showActor(plan), cause),
       });
       const scope = yield* Scope.fork(this.#scope);
-      const settings = { ...plan, ...ofAll, separate: separate && { remedy: separate.remedy }, signing, storage };
+      const clock = this.#clocks.get(plan.node) ?? newClockMemory();
+      this.#clocks.set(plan.node, clock);
+      const settings = {
+        ...plan,
+        ...ofAll,
+        clock,
+        separate: separate && { remedy: separate.remedy },
+        signing,
+        storage,
+      };
       const receive = (message: WorkerMessage): void => this.#receive(child, message);
       const thread = yield* spawnThread(settings, this.#workers, separate, receive).pipe(
         Scope.provide(scope),

@@ -53,6 +53,8 @@ export interface WorkerSettings {
   readonly endpoint: Endpoint;
   /** The memory of the bell that wakes the thread. */
   readonly bell: SharedArrayBuffer;
+  /** The memory of the node's `NodeClock`. */
+  readonly clock: SharedArrayBuffer;
   /** The name of the protocol. */
   readonly protocol: string;
   /** The configuration for the roles, from the protocol's plan. */
@@ -77,7 +79,10 @@ export interface WorkerSettings {
 }
 
 /** What a thread needs to know before it runs any role. */
-export interface ThreadSettings extends Pick<WorkerSettings, "node" | "placement" | "bell" | "protocol" | "quota"> {
+export interface ThreadSettings extends Pick<
+  WorkerSettings,
+  "node" | "placement" | "bell" | "clock" | "protocol" | "quota"
+> {
   /** Whether the protocol uses signatures. */
   readonly signs: boolean;
 }

@@ -25,3 +25,4 @@ export { guardedLogger, toStderr } from "./stderr.ts";
 export { reportRejectionsOf } from "./stray-rejections.ts";
 export { callLimits } from "./executor/limits.ts";
 export type { ExecutorReport, MachineReport } from "./executor/reports.ts";
+export { NodeClock, steadyMs } from "./node-clock.ts";

@@ -11,6 +11,7 @@ import { importEarlierCode, notImported } from "./earlier-code.ts";
 import { ExecutorHandle } from "./executor/executor-handle.ts";
 import { callLimits } from "./executor/limits.ts";
 import { importMachine, keyValueModule } from "./machine-module.ts";
+import { NodeClock } from "./node-clock.ts";
 import { failureCodeOf } from "./passing-failures.ts";
 import type { Pulse } from "./pulse.ts";
 import type { OpenSignatures, Signing } from "./signing.ts";
@@ -26,13 +27,13 @@ export type ThreadParts = Pick<
   readonly lacksMachine?: boolean;
 };
 
-const timeSource = { wallClock: Date.now };
 /** How often replicas compare a small state. A mistake in a user's code is far more likely than faulty memory. */
 const [machineIntervalMs, storeIntervalMs] = [1000, 10_000];
 
 export class NodeActors {
   readonly #settings: WorkerSettings;
   readonly #thread: ThreadParts;
+  readonly #clock: NodeClock;
   readonly #notify: (message: WorkerMessage) => void;
   #actors: readonly Actor[] = [];
   /** The latest actor of each role, even if it has stopped. */
@@ -51,6 +52,7 @@ export class NodeActors {
   constructor(settings: WorkerSettings, thread: ThreadParts, notify: (message: WorkerMessage) => void) {
     this.#settings = settings;
     this.#thread = thread;
+    this.#clock = new NodeClock(settings.clock);
     this.#notify = notify;
   }
 
@@ -138,7 +140,8 @@ export class NodeActors {
     const make = await factoryOf(machine);
     if (machine.url !== keyValueModule.url || !this.#thread.protocol.runsMachines) return make;
     if (this.#settings.roles.includes("learner")) await this.#startExecutor();
-    const host = { ...timeSource, clocksDiffer: this.#warn };
+    const { wallClock, lacksTime } = this.#clock;
+    const host = { wallClock, lacksTime, clocksDiffer: this.#warn };
     return () => new StoreWithMachines(make() as KeyValueMachine, { ...host, earlierCode: this.#earlierCode });
   }
 
@@ -150,6 +153,7 @@ export class NodeActors {
       node,
       modules,
       callLimitMs,
+      clock: this.#clock.memory,
       expect: pulse.expect,
       notify: this.#warn,
       hasCode,
@@ -183,7 +187,7 @@ export class NodeActors {
       pulse: { later: this.#thread.pulse.later, expect: () => this.#expectSync() },
       newMachine,
       executing: this.#executor && { executor: this.#executor, after: this.#thread.pulse.after, notify: this.#warn },
-      timeSource: isStore ? timeSource : undefined,
+      timeSource: isStore ? this.#clock : undefined,
       comparing: { intervalMs: isStore ? storeIntervalMs : machineIntervalMs, trustedNode },
       random: Math.random,
       clock: () => performance.now() / tickMilliseconds,

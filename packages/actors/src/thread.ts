@@ -96,10 +96,10 @@ export function actorError(actor: string, cause: unknown): ActorError {
 
 /** The thread at the endpoint of a plan. It is started if it does not run. */
 function threadFor(plan: Omit<WorkerSettings, "bell">, threads: Threads, separate?: SeparateThread): WorkerHandle {
-  const { endpoint, node, placement, protocol, signing, quota } = plan;
+  const { endpoint, node, placement, clock, protocol, signing, quota } = plan;
   for (const [each, { takesNodes }] of threads) if (!takesNodes) threads.delete(each);
   const name = placement === "cluster" ? "all nodes" : showActor(plan);
-  const settings = { node, placement, protocol, quota, signs: signing !== undefined };
+  const settings = { node, placement, clock, protocol, quota, signs: signing !== undefined };
   const thread = threads.get(endpoint) ?? new WorkerHandle(name, settings, separate);
   threads.set(endpoint, thread);
   return thread;

@@ -24,6 +24,7 @@ import { DecodeError } from "@synod/wire";
 import { Comparisons, type Comparing } from "./comparison/comparisons.ts";
 import type { Dispatcher, DispatcherOptions } from "./dispatcher/dispatcher.ts";
 import { splitMemberships } from "./membership-snapshot.ts";
+import type { OverdueReads } from "./overdue-reads.ts";
 import { OwnSnapshots } from "./own-snapshots.ts";
 import type { Consumer } from "./role-actor.ts";
 import { neededLogBytes } from "./snapshot-interval.ts";
@@ -58,6 +59,8 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
   readonly removed?: (from: number) => void;
   /** Makes the replica compare its state with those of the others. It needs `memberships`. */
   readonly comparing?: Comparing;
+  /** Present if keys can have deadlines. @internal */
+  readonly overdue?: OverdueReads | undefined;
   /** Present if the state machine is a `StoreWithMachines`. */
   readonly newDispatcher?: ((parts: Pick<DispatcherOptions, "respond" | "isInDoubt">) => Dispatcher) | undefined;
 }
@@ -117,6 +120,7 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
   recover(): number {
     const { learner, act } = this.#options;
     const newest = this.#snapshots.restore((parts, slot) => this.#restore(parts, slot));
+    this.#options.overdue?.advance(this.#postpone);
     this.#options.pushes?.(this.#query);
     if (newest === 0) return 0;
     this.#writing.restoredOwn();
@@ -165,18 +169,19 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
         if (incoming !== undefined && incoming <= slot && !this.#comparisons?.needs(incoming))
           this.#incoming = undefined;
         if (replica.checks.length > 0) this.#comparisons?.applied(slot, replica.checks);
+        this.#options.overdue?.advance(this.#postpone);
         if (this.#options.pushes?.(this.#query) === true) this.#options.learner.woke?.();
         this.#dispatcher?.advance();
         this.#writing.whenDue();
         return;
       }
       case "read": {
-        const { client, query } = delivery;
+        const { client, query, mayBeOld = false } = delivery;
         // A replica that has halted says so itself.
-        const isForExecutor = this.#options.replica.halted === undefined && isReadForExecutor(query);
-        return isForExecutor && this.#dispatcher
-          ? this.#dispatcher.read(client, query)
-          : this.#reads.add(client, query);
+        const works = this.#options.replica.halted === undefined;
+        if (works && this.#dispatcher && isReadForExecutor(query)) return this.#dispatcher.read(client, query);
+        if (works && !mayBeOld && this.#options.overdue?.holds(client, query) === true) return;
+        return this.#reads.add(client, query);
       }
       case "request":
         return this.#dispatcher?.request(delivery.request);
@@ -337,7 +342,9 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
       learner.rewind?.(slot);
       // The state is now too old for them.
       this.#reads.clear();
+      this.#options.overdue?.clear();
     }
+    this.#options.overdue?.advance(this.#postpone);
     this.#snapshotsInstalled += 1;
     this.#writing.installed();
     this.#dispatcher?.advance();

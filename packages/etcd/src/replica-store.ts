@@ -19,6 +19,8 @@ import { scheduler } from "./scheduler.ts";
 interface OwnReplica {
   /** The next call overwrites the answer. @throws ReplicaUnavailable, or the error with which the store refuses the query */
   query(query: Uint8Array): Uint8Array;
+  /** Whether a query would now see a key whose deadline has come. */
+  seesOverdue(query: Uint8Array): boolean;
   /** Calls `applied` after each slot, until the returned function is called. */
   follow(applied: () => boolean): () => void;
 }
@@ -28,6 +30,13 @@ const maxWaitMs = 1000;
 
 const query = new ByteWriter();
 const ignore = (): void => undefined;
+
+/** The next call overwrites the bytes. */
+function bytesOf(encode: Encode): Uint8Array {
+  query.clear();
+  encode(query);
+  return query.view();
+}
 
 export class ReplicaStore implements ReplicatedStore {
   readonly #sessions: ReplicatedStore;
@@ -49,7 +58,11 @@ export class ReplicaStore implements ReplicatedStore {
     const work = isLong === true ? "long calls" : "small reads";
     if (!scheduler.admits(work)) await scheduler.wait(work);
     if (signal?.aborted === true) throw new Cancelled({ reason: signal.reason, mayTakeEffect: false });
-    return this.#query(encode, decode);
+    const bytes = bytesOf(encode);
+    // The read of a session waits until that key is deleted.
+    if (consistency === "linearizable" && this.#replica.seesOverdue(bytes))
+      return this.#sessions.read(encode, decode, options);
+    return this.#answer(bytes, decode);
   }
 
   async commit<Answer>(encode: Encode, decode: Decode<Answer>, options?: StoreCallOptions): Promise<Answer> {
@@ -118,11 +131,13 @@ export class ReplicaStore implements ReplicatedStore {
   }
 
   #query<Answer>(encode: Encode, decode: Decode<Answer>): Answer {
-    query.clear();
-    encode(query);
+    return this.#answer(bytesOf(encode), decode);
+  }
+
+  #answer<Answer>(bytes: Uint8Array, decode: Decode<Answer>): Answer {
     let reply: Uint8Array;
     try {
-      reply = this.#replica.query(query.view());
+      reply = this.#replica.query(bytes);
     } catch (failure) {
       if (!(failure instanceof ReplicaUnavailable))
         throw new CommandRefused({

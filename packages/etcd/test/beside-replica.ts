@@ -62,6 +62,7 @@ export function newNode() {
       state.onOwnRead();
       return reply;
     },
+    seesOverdue: () => false,
     follow: (applied) => (followers.add(applied), () => void followers.delete(applied)),
   });
   /** Writes one revision, as a client of another node would. */

@@ -25,7 +25,7 @@ export { decodeData, encodeData, sameAsData } from "./jobs/job-data.ts";
 export { defaultJobSettings, newJob, type AddedJob, type JobOptions, type NewJobOptions } from "./jobs/new-job.ts";
 export { hasLeaderCommand } from "./leader-commands.ts";
 export type { ErrorClasses } from "./defined/definition.ts";
-export { firstEntryOf, timeEntryFor, timeKind, writeTime, type TimeSource } from "./log-time.ts";
+export { expiryEntryOf, firstEntryOf, timeEntryFor, timeKind, writeTime, type TimeSource } from "./log-time.ts";
 export { inProgramOnly, setDefinitionLoader, variantOf, type DefinitionLoader } from "./defined/registry.ts";
 export { StoreWithMachines, type MachinesHost } from "./store-with-machines.ts";
 export { copyOf, readValue as readPlainData, writeValue as writePlainData } from "./data/value-bytes.ts";

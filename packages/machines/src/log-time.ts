@@ -14,6 +14,8 @@ export const timeKind = { time: 31, timeIfDue: 44 } as const;
 export interface TimeSource {
   /** In milliseconds since 1970. */
   readonly wallClock: () => number;
+  /** Whether the node cannot tell the time, because it has not found a majority of clocks that agree. `wallClock` is then 0. */
+  readonly lacksTime?: () => boolean;
 }
 
 export function writeTime(command: ByteWriter, { wallClock }: TimeSource, kind: number = timeKind.time): void {
@@ -27,12 +29,18 @@ const timedKinds: ReadonlySet<number> = new Set([commandKind.timedTransaction]);
 /** The entry that a leader proposes before a request that needs the time; undefined for any other request. */
 export function timeEntryFor(request: Uint8Array, proposer: number, source: TimeSource): Uint8Array | undefined {
   if (!isOfClient(request) || !hasCallOfKind(request, true, timedKinds)) return undefined;
-  return timeEntry(proposer, source, timeKind.time);
+  // Without the time, the store refuses the call.
+  return source.lacksTime?.() === true ? undefined : timeEntry(proposer, source, timeKind.time);
 }
 
 /** The first entry of a new leader. It ends the keys whose deadline has passed while the cluster had no leader. */
 export function firstEntryOf(proposer: number, source: TimeSource): Uint8Array {
   return timeEntry(proposer, source, timeKind.timeIfDue);
+}
+
+/** An entry that deletes the keys whose deadline has come, and otherwise changes nothing. */
+export function expiryEntryOf(sender: number, source: TimeSource): Uint8Array {
+  return encodeDue(sender, [(command) => writeTime(command, source, timeKind.timeIfDue)]);
 }
 
 /** It first converts the state of an earlier release, in which the time would run timers. */

@@ -138,6 +138,11 @@ export class StoreWithMachines implements StateMachine {
     }
   }
 
+  /** Whether a query would now see a key whose deadline has come. */
+  seesOverdue(query: Uint8Array): boolean {
+    return this.store.deadlines !== undefined && this.store.seesOverdue(query, this.#host.wallClock());
+  }
+
   readonly touches = (command: ByteReader, touch: Touch): void => {
     const kind = command.source[command.offset] ?? 0;
     if (kind === timeKind.time || kind === timeKind.timeIfDue) {
@@ -170,10 +175,11 @@ export class StoreWithMachines implements StateMachine {
   *#due(host: DueHost | undefined): Generator<DueCommand, undefined> {
     yield* this.store.due(host);
     if (this.store.storeVersion < 2) return undefined;
-    yield* this.#times.due(this.store.deadlines, this.nowMs);
+    const hasTime = this.#host.lacksTime?.() !== true;
+    if (hasTime) yield* this.#times.due(this.store.deadlines, this.nowMs);
     yield* dueKeys(this.revoked, this.unrecordedKeys);
     yield* dueBackupReport(this.backup, this.backupReport, host?.members ?? []);
-    yield* dueMark(this.marks, this.store.revisions, this.#host);
+    if (hasTime) yield* dueMark(this.marks, this.store.revisions, this.#host);
     return undefined;
   }
 

@@ -1,11 +1,12 @@
 /** The key-value store as a state machine. */
 import { overwrittenPart, ownPart, unnamedWrites } from "@synod/replica/internal";
 import type { DueCommand, DueHost, Recent, StateMachine, Touch } from "@synod/replica/internal";
-import type { ByteReader, ByteWriter } from "@synod/wire";
+import { ByteReader, DecodeError, type ByteWriter } from "@synod/wire";
 import { newContents, storeVersion, type StoreVersion } from "./contents.ts";
 import { commandKind, replyKind } from "./format/key-value.ts";
 import { readSnapshot } from "./format/snapshot.ts";
 import { expireKeys } from "./leases/expire-keys.ts";
+import { seesOverdue } from "./leases/overdue.ts";
 import { KeyValueState } from "./memory/key-value-state.ts";
 import { migrationOf, type Write } from "./migrations/commands.ts";
 import { storeOf } from "./migrations/earlier-store.ts";
@@ -81,6 +82,18 @@ export class KeyValueMachine implements StateMachine {
     const leases = this.#store instanceof PlainStore ? undefined : this.#store.contents.revisions.leases;
     if (leases === undefined || leases.expiringKeys === 0) return undefined;
     return { firstMs: leases.firstDeadlineMs, count: leases.expiringKeys };
+  }
+
+  /** Whether a query would see a key whose deadline has come at this time. Bytes after the query are ignored. */
+  seesOverdue(query: Uint8Array, nowMs: number): boolean {
+    if (this.#store instanceof PlainStore) return false;
+    try {
+      return seesOverdue(this.#store.contents.revisions, new ByteReader(query), nowMs);
+    } catch (failure) {
+      // An invalid query is refused when it runs.
+      if (failure instanceof DecodeError) return false;
+      throw failure;
+    }
   }
 
   /** The time in the log has moved on, by a command of this slot. */

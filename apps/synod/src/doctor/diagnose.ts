@@ -4,7 +4,7 @@ import { named, type AnsweringNode, type Findings, type Problem, type SeenNode }
 import { callProblems, fullShare, heapProblems, jobProblems, quotaShare } from "./machine-rules.ts";
 import { apartProblems, behindProblems, downProblems, membersAmong } from "./member-rules.ts";
 import { quorumProblems, releaseProblems, type Members } from "./member-rules.ts";
-import { diskProblems, roleProblems } from "./node-rules.ts";
+import { clockProblems, diskProblems, roleProblems } from "./node-rules.ts";
 
 export interface Diagnosis {
   readonly members: readonly number[];
@@ -28,7 +28,7 @@ export function diagnose(findings: Findings): Diagnosis {
     ...quorumProblems(members, findings.commitFailure),
     ...[downProblems, apartProblems, behindProblems].flatMap((rule) => [...rule(members)]),
     ...answering.flatMap((node) => [...roleProblems(node), ...diskProblems(node), ...heapProblems(node)]),
-    ...answering.flatMap((node) => [...callProblems(node), ...jobProblems(node)]),
+    ...answering.flatMap((node) => [...clockProblems(node), ...callProblems(node), ...jobProblems(node)]),
     ...quotaProblems(findings),
     ...certificateProblems(findings, answering),
     ...backupSettingProblems(members),

@@ -32,7 +32,7 @@ export interface Findings {
 
 export const problemKinds = [
   ...["no-quorum", "no-leader", "no-commit", "down", "no-tolerance", "stopped", "apart", "behind", "different"],
-  ...["slow-disk", "damaged", "full-disk", "quota", "certificate", "backup", "releases", "unchecked"],
+  ...["slow-disk", "damaged", "full-disk", "quota", "certificate", "backup", "clock", "releases", "unchecked"],
   ...["heap", "migration", "stuck-call", "aborted-call", "old-job", "dead-letters", "paused-runs", "failed-runs"],
 ] as const;
 

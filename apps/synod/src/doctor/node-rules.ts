@@ -44,6 +44,29 @@ export function* roleProblems(seen: AnsweringNode): Generator<Problem> {
   };
 }
 
+export function* clockProblems(seen: AnsweringNode): Generator<Problem> {
+  const { node } = seen;
+  const [aheadMs] = valuesOf(seen, "clockAheadMs").map(Number);
+  if (valuesOf(seen, "lacksTime").length > 0) {
+    yield {
+      kind: "clock",
+      severity: "critical",
+      nodes: [node],
+      problem: `node ${node} cannot tell the time, because no majority of the clocks agrees; ttlMs, machines, queues and workflows wait`,
+      remedy: "Set the clocks of all nodes, and start those that are down.",
+    };
+  } else if (aheadMs !== undefined) {
+    const by = `${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? "ahead of" : "behind"}`;
+    yield {
+      kind: "clock",
+      severity: "warning",
+      nodes: [node],
+      problem: `the clock of node ${node} is ${by} the cluster's time, so the node lets others lead`,
+      remedy: "Set that clock, and keep it synchronised, for example with NTP.",
+    };
+  }
+}
+
 export function* diskProblems(seen: AnsweringNode): Generator<Problem> {
   const { node } = seen;
   const runningMs = highestOf(seen, "runningSyncMs");

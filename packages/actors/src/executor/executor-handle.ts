@@ -27,6 +27,8 @@ export interface ExecutorOptions {
   readonly node: number;
   readonly modules: readonly DefinitionsModule[];
   readonly callLimitMs: number;
+  /** The memory of the node's `NodeClock`. */
+  readonly clock: SharedArrayBuffer;
   /** Keeps this thread in its event loop until the returned function is called. */
   readonly expect: () => () => void;
   readonly notify: (notice: string) => void;
@@ -111,7 +113,13 @@ export class ExecutorHandle implements ExecutorLink {
     const { node, modules, notify } = this.#options;
     const { port1: port, port2 } = new MessageChannel();
     const progress = new Float64Array(new SharedArrayBuffer(8 * progressField.end));
-    const workerData: ExecutorSettings = { modules, port: port2, progress, heapBytes: this.#heapBytes };
+    const workerData: ExecutorSettings = {
+      modules,
+      clock: this.#options.clock,
+      port: port2,
+      progress,
+      heapBytes: this.#heapBytes,
+    };
     const options = { name: `node ${node} executor`, workerData, transferList: [port2] };
     const script = { name: "executor-thread", beside: import.meta.url };
     const worker = withSpareHeap((maxOldGenerationSizeMb) =>

@@ -5,6 +5,7 @@ import { setTimeout } from "node:timers";
 import { workerData } from "node:worker_threads";
 import { importDefinitions } from "../definitions.ts";
 import { shrinkAfterDeletes, shrinkHeap } from "../garbage.ts";
+import { NodeClock } from "../node-clock.ts";
 import { betweenTurns, progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
 
 /** The objects of machines may take this share of the heap. The rest is for the drafts of a large command, a new base, and a migration. */
@@ -12,7 +13,7 @@ const heapShare = 1 / 4;
 /** Figures follow each other after this long, and after at least this many times as long as they took. */
 const [figuresMs, figuresFactor] = [1000, 200];
 
-const { modules, port, progress, heapBytes }: ExecutorSettings = workerData;
+const { modules, clock, port, progress, heapBytes }: ExecutorSettings = workerData;
 const tell = (message: ExecutorMessage): void => port.postMessage(message);
 
 function runs(kind: number): void {
@@ -22,8 +23,8 @@ function runs(kind: number): void {
 
 const nowMs = performance.now.bind(performance);
 const executor = new Executor(await importDefinitions(modules), {
+  wallClock: new NodeClock(clock).wallClock,
   // The user's module may replace these.
-  wallClock: Date.now,
   nowMs,
   random: Math.random,
   heapBytes: heapBytes * heapShare,

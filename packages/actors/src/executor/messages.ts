@@ -8,6 +8,8 @@ export interface ExecutorSettings {
   readonly modules: readonly DefinitionsModule[];
   /** The memory of the thread, beyond which a call is aborted. */
   readonly heapBytes: number;
+  /** The memory of the node's `NodeClock`. */
+  readonly clock: SharedArrayBuffer;
   /** Carries turns, and these messages. */
   readonly port: MessagePort;
   /** Shared memory, which can be read while the thread is stuck, and after it has ended. */

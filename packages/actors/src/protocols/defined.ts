@@ -15,7 +15,13 @@ import {
   type SnapshotPart,
 } from "@synod/protocol/internal";
 import { leavingConsumer, type Front } from "@synod/driver/internal";
-import { firstEntryOf, isRequestForExecutor, newInterference, timeEntryFor } from "@synod/machines/internal";
+import {
+  expiryEntryOf,
+  firstEntryOf,
+  isRequestForExecutor,
+  newInterference,
+  timeEntryFor,
+} from "@synod/machines/internal";
 import type { ActorContext, HostedProtocol, Part } from "./hosted.ts";
 import { replicationOf } from "./replica.ts";
 
@@ -80,14 +86,26 @@ function consumerOf<Message, Entry extends Message, Delivery, Settings>(
   return () => nothingBehind;
 }
 
-/** Puts the time into the proposer's queue, before each request for defined machines. */
+/** Deadlines are multiples of this. */
+const deadlineUnitMs = 100;
+
+/** Puts the time into the proposer's queue: before a request that sets a deadline, and before one that could see a key after its deadline. */
 function timeProposer(send: (to: number, request: Request) => void, { node, timeSource }: ActorContext) {
   if (timeSource === undefined) return undefined;
   const proposer = addressOf("proposer", node);
   let sequence = 0;
+  let expired = { firstMs: 0, unit: 0 };
+  const expiryEntry = (): Uint8Array | undefined => {
+    const firstMs = timeSource.firstDeadlineMs;
+    if (firstMs === Infinity) return undefined;
+    const unit = Math.floor(timeSource.wallClock() / deadlineUnitMs);
+    if (unit * deadlineUnitMs < firstMs || (unit === expired.unit && firstMs === expired.firstMs)) return undefined;
+    expired = { firstMs, unit };
+    return expiryEntryOf(proposer, timeSource);
+  };
   return (message: AnyMessage | Request): void => {
     if (message.kind !== "Request" || !("command" in message)) return;
-    const command = timeEntryFor(message.command, proposer, timeSource);
+    const command = timeEntryFor(message.command, proposer, timeSource) ?? expiryEntry();
     if (command !== undefined) send(proposer, { kind: "Request", sequence: ++sequence, command });
   };
 }

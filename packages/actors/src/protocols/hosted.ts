@@ -24,7 +24,8 @@ import {
   type Front,
   type SnapshotRefusal,
 } from "@synod/driver/internal";
-import type { MachineError, StateMachine, TimeSource } from "@synod/machines/internal";
+import type { MachineError, StateMachine } from "@synod/machines/internal";
+import type { NodeClock } from "../node-clock.ts";
 import type { Log, SnapshotStore, StorageError } from "@synod/storage";
 import type { Codec } from "@synod/wire";
 import type { MemberFacts } from "../member-facts.ts";
@@ -40,7 +41,7 @@ export interface ActorContext {
   readonly newMachine: () => StateMachine;
   readonly facts?: MemberFacts | undefined;
   /** The time and randomness that a leader writes to the log for defined machines. */
-  readonly timeSource?: TimeSource | undefined;
+  readonly timeSource?: NodeClock | undefined;
   /** Present if the state machine is the store with defined machines. */
   readonly executing?: Pick<DispatcherOptions, "executor" | "after" | "notify"> | undefined;
   /** Makes replicas compare their states, in protocols with a leader. */

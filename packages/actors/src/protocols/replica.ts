@@ -8,8 +8,15 @@ import {
   type Response,
 } from "@synod/protocol";
 import type { ReplicaTraits, SnapshotPart } from "@synod/protocol/internal";
-import { Dispatcher, DueProposals, Replication, type Front, type ReplicationOptions } from "@synod/driver/internal";
-import { Replica, StoreWithMachines } from "@synod/machines/internal";
+import {
+  Dispatcher,
+  DueProposals,
+  OverdueReads,
+  Replication,
+  type Front,
+  type ReplicationOptions,
+} from "@synod/driver/internal";
+import { expiryEntryOf, Replica, StoreWithMachines } from "@synod/machines/internal";
 import type { ActorContext } from "./hosted.ts";
 
 /** @typeParam Message the messages of the protocol, including those that the replica sends */
@@ -34,6 +41,7 @@ export function replicationOf<Message, Entry>(
     random,
     snapshotBytes,
     hasNetwork,
+    timeSource,
   }: ActorContext,
   { snapshotSlots, memberships, sameSlots, proposes, unordered, needsOwnSnapshot }: ReplicaTraits,
 ): (
@@ -61,6 +69,7 @@ export function replicationOf<Message, Entry>(
             new Dispatcher({
               ...parts,
               ...executing,
+              isInDoubt: () => parts.isInDoubt() || timeSource?.lacksTime() === true,
               node,
               replica,
               machine,
@@ -72,8 +81,27 @@ export function replicationOf<Message, Entry>(
               send: (message) => front.send(addressOf("proposer", node), message as Request),
             })
         : undefined;
+    const overdue =
+      proposes && timeSource && machine instanceof StoreWithMachines
+        ? new OverdueReads({
+            machine,
+            wallClock: timeSource.wallClock,
+            nowMs,
+            firstDeadline: (atMs) => (timeSource.firstDeadlineMs = atMs),
+            askForTime() {
+              // This entry changes nothing, but the leader puts its own time before it.
+              const command = expiryEntryOf(addressOf("learner", node), { wallClock: () => 0 });
+              front.send(addressOf("proposer", learner.leader || node), {
+                kind: "Request",
+                sequence: ++sequence,
+                command,
+              });
+            },
+          })
+        : undefined;
     return new Replication({
       ...front,
+      overdue,
       newDispatcher,
       learner,
       replica,

@@ -5,7 +5,7 @@
  */
 import type { Facts } from "@synod/actors/internal";
 import type { NoticeEvent } from "@synod/actors";
-import type { NodeStarts } from "@synod/actors/internal";
+import type { NodeClock, NodeStarts } from "@synod/actors/internal";
 import { homeOf, nodeOf, roleOf, type Address, type RoleStatus } from "@synod/protocol/internal";
 import { errorCode, errorMessage, StorageError } from "@synod/storage/internal";
 import type { Endpoint } from "@synod/transports";
@@ -19,6 +19,8 @@ import type { Agreement, Round } from "./agreement.ts";
 import { answerAboutCertificates } from "./certificate-questions.ts";
 import { maySend, type ClientMessage } from "./client-permissions.ts";
 import { ClientUrls } from "./client-urls.ts";
+import { ClockAbstention } from "./clock-abstention.ts";
+import { ClockComparison } from "./clock-comparison.ts";
 import { NodeGate } from "./gate.ts";
 import { Greetings } from "./greetings.ts";
 import { handOver } from "./handover.ts";
@@ -36,6 +38,7 @@ export interface NodeLinkOptions extends NodeNetwork {
   readonly protocol: string;
   readonly host?: RoleHost;
   readonly starts: NodeStarts;
+  readonly clock: NodeClock;
   /** Without it, nothing is compared. */
   readonly endRound?: (...round: Parameters<Agreement["endRound"]>) => Promise<Round>;
   readonly admitsStrangers?: () => boolean;
@@ -88,6 +91,8 @@ export class NodeLink {
   #differentNodes: readonly number[] = [];
   readonly #questions = new WaitingQuestions();
   readonly #stuck = new StuckLeader();
+  readonly #clocks: ClockComparison;
+  readonly #abstention = new ClockAbstention();
   readonly #watch = new MajorityWatch(() => this.#hasMajority());
   #timer: NodeJS.Timeout | undefined;
   #secondTimer: NodeJS.Timeout | undefined;
@@ -98,6 +103,13 @@ export class NodeLink {
 
   constructor(options: NodeLinkOptions) {
     this.#options = options;
+    this.#clocks = new ClockComparison({
+      node: options.node,
+      clock: options.clock,
+      members: () => this.#members ?? options.access.nodes,
+      say: (node, said) => void this.transport.say(endpointOfNode(node), JSON.stringify(said)),
+      notice: (message) => options.notice(message, "clock"),
+    });
     this.#places = new KnownPlaces(options.folder);
     this.clientUrls = new ClientUrls(options.folder, options.node, options.clientUrl);
     this.#book = new AddressBook(options.nodes, (before) => {
@@ -123,6 +135,7 @@ export class NodeLink {
       gate: this.#gate,
       events: {
         opened: (endpoint) => {
+          if (roleOf(endpoint) !== "client") this.#clocks.opened(nodeOf(endpoint));
           this.revocations.send(endpoint);
           if (roleOf(endpoint) === "client") return;
           this.#setConnected(endpoint, true);
@@ -143,6 +156,7 @@ export class NodeLink {
           this.#gate.forgetClient(endpoint);
           if (roleOf(endpoint) === "client") return;
           this.#setConnected(endpoint, false);
+          this.#clocks.forget(nodeOf(endpoint));
           this.#reportEvent(`node ${nodeOf(endpoint)}`, `is disconnected: ${why}`, "disconnected");
           // A caller may have had the address of another node, which can now return there.
           if (nodeOf(endpoint) > options.node) this.#reachAll();
@@ -169,6 +183,7 @@ export class NodeLink {
   async open(): Promise<void> {
     await this.transport.listen(this.#options.listen);
     this.#recordStart();
+    this.#clocks.decide();
     this.#isOpen = true;
     this.#timer = setInterval(() => {
       this.#rounds += 1;
@@ -178,6 +193,7 @@ export class NodeLink {
     }, roundMs).unref();
     this.#secondTimer = setInterval(() => {
       this.#watch.tick();
+      this.#watchClock();
       this.revocations.retry();
     }, 1000).unref();
     this.#book.addHints(this.#places.read());
@@ -234,6 +250,7 @@ export class NodeLink {
   /** Sets the current members. Nodes that are about to join may still connect. Absent mains are called as often as members. */
   setMembers(nodes: readonly number[], absent: readonly number[] = [], highest?: number): void {
     this.#members = nodes;
+    if (this.#isOpen) this.#clocks.decide();
     for (const place of this.#book.setMembers([...nodes, ...absent], highest)) this.transport.giveUp(place);
     this.#reportAddresses();
     this.#reachAll();
@@ -246,7 +263,7 @@ export class NodeLink {
   admits(from: Address, message: ClientMessage): boolean {
     if (roleOf(from) !== "client") {
       if (nodeOf(from) !== this.#options.node) this.slow?.hear(from, message);
-      return true;
+      return !this.#abstention.drops(message.kind);
     }
     this.traffic.countReceived(message.kind);
     if (this.#options.backup?.holdsClients[0] === 1) return false;
@@ -278,6 +295,7 @@ export class NodeLink {
         connectedNodes.map((node) => [node, this.transport.trafficWith(endpointOfNode(node))]),
       ),
       differentNodes: this.#differentNodes,
+      clock: this.#clocks.report,
       clients: this.#gate.clientCount,
       queuedBytes: [...connected.values()].reduce((sum, bytes) => sum + bytes, 0),
       sentBytes,
@@ -292,14 +310,14 @@ export class NodeLink {
   /** Called once a second. A follower tells the leader that its replica works, and a leader whose replica is stuck hands over. */
   watchReplica(proposer: RoleStatus, learner: RoleStatus | undefined): void {
     const { delivered, halted } = learner ?? {};
-    if (delivered !== undefined && halted !== true)
+    if (delivered !== undefined && halted !== true && !this.#clocks.isWrong)
       this.transport.say(endpointOfNode(Number(proposer["leader"] ?? 0)), JSON.stringify({ delivered }));
     const successor = this.#stuck.look(proposer, learner);
     if (successor !== undefined) void this.handOver([successor]);
   }
 
   /** Makes one of these nodes the leader, if this node leads. */
-  async handOver(nodes = this.connectedNodes): Promise<void> {
+  async handOver(nodes = this.connectedNodes.filter((node) => !this.#clocks.isWrongAt(node))): Promise<void> {
     const { host, node, proposer } = this.#options;
     if (host !== undefined && proposer !== undefined) await handOver(host, node, nodes, proposer);
   }
@@ -307,6 +325,19 @@ export class NodeLink {
   /** The peer of this node has found other nodes at these addresses. */
   locate(addresses: Readonly<Record<number, string>>): void {
     for (const [node, address] of Object.entries(addresses)) this.#book.setReported(Number(node), address);
+  }
+
+  /** A node whose clock is wrong leaves the lead to a member whose clock is right. */
+  #watchClock(): void {
+    const proposer = this.#options.proposer?.() ?? {};
+    this.#clocks.look(Number(proposer["leader"]) > 0);
+    const { nodes, witnesses = [] } = this.#options.access;
+    const successors = (this.#members ?? nodes).filter(
+      (node) => !witnesses.includes(node) && this.#clocks.isRightAt(node),
+    );
+    // Only these protocols use the time.
+    const abstains = this.slow !== undefined && this.#clocks.isWrong && successors.length > 0;
+    if (this.#abstention.look(abstains, proposer)) void this.handOver(successors);
   }
 
   #setConnected(endpoint: Endpoint, isConnected: boolean): void {
@@ -340,7 +371,9 @@ export class NodeLink {
 
   /** Another node reports its facts, addresses, revoked keys, its latest start, or a digest of its applied commands. */
   #receiveReport(node: number, text: string): void {
-    const { nodes, clientUrls, revoked, start, applied, delivered, facts } = readObject(text);
+    const said = readObject(text);
+    const { nodes, clientUrls, revoked, start, applied, delivered, facts } = said;
+    this.#clocks.hear(node, said);
     if (typeof facts === "object" && facts !== null) {
       this.greetings.greeted(node, { ...facts, node, isDown: false });
       this.#options.changed?.();

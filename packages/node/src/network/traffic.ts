@@ -1,6 +1,7 @@
 /** Counts the traffic between a node and the network since its thread began. */
 import type { Majority } from "@synod/protocol/internal";
 import type { RefusalReason } from "@synod/transports/network";
+import type { ClockReport } from "./clock-comparison.ts";
 
 /** The reason why a connection failed: either end refused it, or there was an error of the socket or of TLS. */
 export type RefusedBecause = RefusalReason | "failed";
@@ -17,6 +18,7 @@ export interface NetworkReport {
   readonly majority?: Majority;
   /** Other nodes that have applied different commands. */
   readonly differentNodes: readonly number[];
+  readonly clock?: ClockReport;
   readonly clients: number;
   /** Bytes that were sent and that the other ends have not taken yet. */
   readonly queuedBytes: number;

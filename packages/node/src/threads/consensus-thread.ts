@@ -6,6 +6,7 @@ import type { NoticeEvent, RoleRecovery, WorkerSettings } from "@synod/actors/in
 import {
   callsToParent,
   loadProtocol,
+  NodeClock,
   NodeStarts,
   notifyParent,
   obeyParent,
@@ -70,6 +71,7 @@ const link: NodeLink = new NodeLink({
   node,
   protocol: settings.protocol,
   starts,
+  clock: new NodeClock(settings.clock),
   host: { send: (from, to, message) => thread.host.send(from, to, message), flush: () => thread.host.flush() },
   proposer: () => thread.statusOf("proposer"),
   endRound: (...round) => state.control.endRound(...round),

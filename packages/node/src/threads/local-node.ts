@@ -10,7 +10,7 @@ import type { LocalReplica } from "./local-replica.ts";
 
 export class LocalNode {
   readonly node: number;
-  readonly replica: Pick<LocalReplica, "query" | "follow">;
+  readonly replica: Pick<LocalReplica, "query" | "seesOverdue" | "follow">;
   readonly #settings: StateSettings;
   readonly #thread: RunningRoles;
   readonly #consensus: Remote<ConsensusCalls>;

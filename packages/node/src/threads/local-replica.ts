@@ -7,6 +7,12 @@ type Pushes = NonNullable<ReplicationOptions<unknown, unknown>["pushes"]>;
 export class LocalReplica {
   readonly #followers = new Set<() => boolean>();
   #query: Parameters<Pushes>[0] | undefined;
+  /** Whether a query would now see a key whose deadline has come. */
+  readonly seesOverdue: (query: Uint8Array) => boolean;
+
+  constructor(seesOverdue: LocalReplica["seesOverdue"]) {
+    this.seesOverdue = seesOverdue;
+  }
 
   /**
    * Answers a query from the present state. The next call overwrites the answer.

@@ -102,7 +102,12 @@ export class NodeThreads {
 }
 
 export function roleReportsOf(reports: readonly NodeReport[]): readonly RoleReport[] {
-  const { clients, connectedNodes, differentNodes } = reports[0]?.network ?? {};
-  const ofNetwork = { clients, connectedNodes: connectedNodes?.join(), differentNodes: differentNodes?.join() };
+  const { clients, connectedNodes, differentNodes, clock } = reports[0]?.network ?? {};
+  const ofNetwork = {
+    ...clock,
+    clients,
+    connectedNodes: connectedNodes?.join(),
+    differentNodes: differentNodes?.join(),
+  };
   return reports.flatMap(({ network: _, ...report }) => rolesOfThread({ ...report, ...ofNetwork }));
 }

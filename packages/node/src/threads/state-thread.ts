@@ -28,7 +28,7 @@ if (network.backup !== undefined) facts.own["backup"] = network.backup.target;
 const applied = new AppliedValues();
 const agreement = new Agreement(applied);
 const tail = network.backup && new LogTail(network.backup.tailBytes);
-const replica = new LocalReplica();
+const replica = new LocalReplica((query) => facts.store?.seesOverdue(query) === true);
 /** The keys that the consensus thread refuses. */
 const revoked = new Map<string, RevokedKey>();
 let migrated: Promise<void> | undefined;

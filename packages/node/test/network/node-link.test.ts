@@ -1,4 +1,4 @@
-import { NodeStarts } from "@synod/actors/internal";
+import { NodeClock, NodeStarts } from "@synod/actors/internal";
 import { AppliedValues } from "@synod/driver/internal";
 import { encodeClose } from "@synod/machines";
 import { addressOf, clientOfNode, everyReplica, leaderAccess } from "@synod/protocol/internal";
@@ -31,6 +31,7 @@ function newLink(
   const notices: string[] = [];
   const agreement = applied && new Agreement(applied);
   const link = new NodeLink({
+    clock: new NodeClock(),
     node,
     protocol: "multi",
     cluster: "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b11",

@@ -115,7 +115,7 @@ export class StaleReads {
     const since = staleMs === anyAgeMs ? -Infinity : now - staleTicks;
     if (this.#freshAt >= since) {
       this.#answered += 1;
-      out.deliver.push({ kind: "read", client, query });
+      out.deliver.push({ kind: "read", client, query, mayBeOld: staleMs > 0 });
       // Ask the leader in time, so that the next reads need not wait.
       this.isWanted ||= now - this.#freshAt > staleTicks / 2;
     } else if (this.#waiting.length < this.#configuration.limits.pendingReads) {

@@ -29,6 +29,8 @@ export interface ReadDelivery {
   readonly kind: "read";
   readonly client: Address;
   readonly query: Uint8Array;
+  /** Set if the caller accepts an old answer, and so must not wait for a leader. */
+  readonly mayBeOld?: boolean;
 }
 
 /** A request that the leader of this node has not proposed, because the host runs it first. */
