@@ -25,7 +25,7 @@ export class MemberFacts {
    */
   constructor(wish: QuotaWish | undefined, node?: number, isPeer = false) {
     this.#isPeer = isPeer;
-    this.own = { store: `${storeFormat} with journals`, ...wish, node };
+    this.own = { store: `${storeFormat} with journals and guarded revokes`, ...wish, node };
   }
 
   /** The facts of each member; undefined for one that has not greeted this node. */

@@ -117,6 +117,14 @@ export class Store {
     return this.#replicated.leases(encode, format.readStoreRevision, options);
   }
 
+  /** Like `revokeLease`, but rejects with `keyOutside` if the lease has a key outside these ranges when the command runs. */
+  async revokeWithin(id: bigint, ranges: readonly format.KeyBounds[], options?: StoreCallOptions): Promise<number> {
+    // The read keeps most refusals out of the log. That includes one by a store without the command, which a replay would not repeat.
+    await this.#read((query) => format.encodeLeaseWithin(query, id, ranges), format.readOk, options);
+    const encode = this.#guarded((command) => format.encodeRevokeWithin(command, id, ranges));
+    return this.#replicated.leases(encode, format.readStoreRevision, options);
+  }
+
   lease(id: bigint, withKeys: boolean, options?: ReadOptions): Promise<LeaseRecord> {
     return describeLease(id, withKeys, (encode, decode) => this.#read(encode, decode, options));
   }

@@ -1,5 +1,6 @@
 /** A user reaches other keys through no transaction, stream or lease. The expected errors are those of etcd 3.7. */
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { SessionStore } from "@synod/client/internal";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { base64, enableLogins, login, post } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 
@@ -80,6 +81,24 @@ test("the keys of a lease are shown to their readers, and only their writers end
   expect(await post(server, "lease/timetolive", { ID: 3, keys: true }, token)).toMatchObject({ keys: [readable] });
   expect(await post(server, "lease/timetolive", { ID: 4, keys: true }, token)).toMatchObject({ message: denied });
   expect(await post(server, "lease/revoke", { ID: 3 }, token)).toMatchObject({ message: denied });
+});
+
+test.for([
+  [["a", "w"], undefined],
+  [["a", "a\0"], denied],
+  [["A"], denied],
+  [["w", "x"], denied],
+] as const)("a revoke gets for the keys %j, attached just before its slot, the error %s", async ([keys, error]) => {
+  const root = await login(server);
+  const { ID } = await post(server, "lease/grant", { TTL: 600 }, token);
+  const commands = vi.spyOn(SessionStore.prototype, "leases");
+  onTestFinished(() => commands.mockRestore());
+  commands.mockImplementationOnce(async function (this: SessionStore, ...call) {
+    for (const key of keys) await post(server, "kv/put", { key: base64(key), lease: ID }, root);
+    return this.leases(...call);
+  });
+  expect((await post(server, "lease/revoke", { ID }, token)).error).toBe(error);
+  for (const key of keys) expect((await server.store.get(key)) !== undefined).toBe(error === denied);
 });
 
 const ownAndOther = { key: own, range_end: base64("c") };

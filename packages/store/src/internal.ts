@@ -24,5 +24,6 @@ export { readerOrderOf, SortedRecords, type CompareRecords } from "./format/sort
 export { readHistoryTogether, sharedStart } from "./watches/history.ts";
 export { restoredParts } from "./backup.ts";
 export { maxOperations, type PageQuery } from "./format/transactions.ts";
+export { encodeLeaseWithin, encodeRevokeWithin, type KeyBounds } from "./format/leases-within.ts";
 export { encodeIfAccounts } from "./format/if-accounts.ts";
 export { encodePlaces, readPlaces } from "./format/locks.ts";

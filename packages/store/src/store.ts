@@ -199,6 +199,9 @@ export class Store implements KeyWrites {
       case commandKind.revoke:
         this.#leases.revoke(command);
         break;
+      case commandKind.revokeWithin:
+        this.#leases.revokeWithin(command);
+        break;
       case commandKind.expire:
         this.#leases.expire(command);
         break;
@@ -246,6 +249,8 @@ export class Store implements KeyWrites {
       case queryKind.lease:
         this.#leases.describe(query, reply, recent, nowMs);
         return this.endLeaseReply(reply);
+      case queryKind.leaseWithin:
+        return this.#leases.checkWithin(query, reply);
       case queryKind.leaseKeys:
         return this.#leases.pageKeys(query, reply, nowMs);
       case queryKind.lock:

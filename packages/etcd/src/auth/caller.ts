@@ -1,8 +1,9 @@
 /** What one caller may do. Both its certificate and its user must allow a call. */
+import type { KeyBounds } from "@synod/store/internal";
 import { etcdError } from "../errors.ts";
 import type { KeyRange, Operation, Transaction } from "../store.ts";
 import { findUser, root, type Accounts, type User } from "./accounts.ts";
-import { mayUse } from "./granted-ranges.ts";
+import { mayUse, rangesOf } from "./granted-ranges.ts";
 
 /** The permission in a client's certificate. */
 export type Permission = "read" | "write" | "administer";
@@ -33,6 +34,11 @@ export class Caller {
 
   get isRoot(): boolean {
     return this.#user?.roles.includes(root) === true;
+  }
+
+  /** The keys that the roles of the user allow it to write; undefined for all. */
+  get writableRanges(): readonly KeyBounds[] | undefined {
+    return this.isRoot ? undefined : rangesOf(this.#accounts, this.requireUser()).WRITE;
   }
 
   requireUser(): User {

@@ -44,8 +44,9 @@ export class GuardedStore {
   }
 
   revokeLease(id: bigint, options?: StoreCallOptions): Promise<number> {
-    const revoke = (store: Store) => store.revokeLease(id, options);
-    return this.#withLeases(requireLeases, () => [id], revoke, options);
+    const revoke = (store: Store, { writableRanges }: Caller) =>
+      writableRanges === undefined ? store.revokeLease(id, options) : store.revokeWithin(id, writableRanges, options);
+    return this.#access.run(this.#call, requireLeases, revoke, options);
   }
 
   renewLease(id: bigint, options?: StoreCallOptions): Promise<LeaseRecord> {

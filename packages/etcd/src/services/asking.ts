@@ -27,6 +27,7 @@ const refusals: Readonly<Record<string, EtcdErrorName>> = {
   noLease: "leaseNotFound",
   leaseExists: "leaseExists",
   noSpace: "noSpace",
+  keyOutside: "permissionDenied",
   accountsChanged: "tooManyRequests",
 };
 

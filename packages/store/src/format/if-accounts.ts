@@ -12,6 +12,7 @@ import { whole } from "./whole.ts";
 const guardedKinds: ReadonlySet<number> = new Set([
   ...[commandKind.pagedTransaction, commandKind.compact, commandKind.grant, commandKind.renew, commandKind.revoke],
   ...[queryKind.range, queryKind.status, queryKind.lease, queryKind.leaseKeys, queryKind.leases, queryKind.laterLeases],
+  ...[commandKind.revokeWithin, queryKind.leaseWithin],
 ]);
 
 /** With another version, the reply is the StoreError `accountsChanged`. @throws the errors of `encode` */

@@ -61,6 +61,7 @@ export const commandKind = {
   breakLock: 41,
   expireLock: 42,
   ifAccounts: 60,
+  revokeWithin: 61,
 } as const;
 /** A get and a transaction can be a command or a query. As a query, a transaction must not write. */
 export const queryKind = {
@@ -81,6 +82,7 @@ export const queryKind = {
   lock: 43,
   places: 53,
   ifAccounts: commandKind.ifAccounts,
+  leaseWithin: 62,
 } as const;
 export const replyKind = {
   ok: 0,

@@ -14,6 +14,7 @@ const reasons = {
     "the store has reached its quota, so it refuses writes that add data: delete keys, jobs or data of machines, or raise quotaBytes on all nodes",
   earlierStore: () => "the store is that of an earlier release: it switches once all nodes run this release",
   accountsChanged: () => "the users or roles have changed since the permissions for this call were checked",
+  keyOutside: () => "the lease has a key that the user may not write",
 } as const;
 
 export type StoreErrorReason = keyof typeof reasons;
@@ -30,6 +31,7 @@ const numbered: readonly StoreErrorReason[] = [
   "noSpace",
   "earlierStore",
   "accountsChanged",
+  "keyOutside",
 ];
 
 export class StoreError extends Error {

@@ -4,8 +4,10 @@ import type { DueCommand, DueHost, Recent } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { encodeExpire } from "../format/commands.ts";
 import { replyKind } from "../format/key-value.ts";
+import { readKeyBounds, type KeyBounds } from "../format/leases-within.ts";
 import { StoreError } from "../format/store-error.ts";
 import { readNumber, writeNumber } from "../format/transactions.ts";
+import { compareBytes } from "../memory/sorted-keys.ts";
 import { pageBytes } from "../revisions/ranges.ts";
 import { leaseBytes, type Revisions } from "../revisions/revisions.ts";
 import { deadlineMs, isDeadline } from "./deadlines.ts";
@@ -60,6 +62,15 @@ export class LeaseCalls {
     const id = readNumber(command, "lease");
     command.end("revoke");
     this.#end(this.#lease(id));
+  }
+
+  revokeWithin(command: ByteReader): void {
+    this.#end(this.#leaseWithin(command));
+  }
+
+  checkWithin(query: ByteReader, reply: ByteWriter): void {
+    this.#leaseWithin(query);
+    reply.u8(replyKind.ok);
   }
 
   renew(command: ByteReader, reply: ByteWriter): void {
@@ -128,6 +139,23 @@ export class LeaseCalls {
     return lease;
   }
 
+  /** The lease that a call names, if all its keys are within the call's ranges. */
+  #leaseWithin(call: ByteReader): Lease {
+    const id = readNumber(call, "lease");
+    const ranges = readKeyBounds(call);
+    call.end("ranges");
+    const lease = this.#lease(id);
+    const { state } = this.#revisions;
+    let at = 0;
+    for (const entry of inKeyOrder(state, lease.entries)) {
+      const key = state.entries.key(entry);
+      while (endsBefore(ranges[at], key)) at += 1;
+      const range = ranges[at];
+      if (range === undefined || isBefore(key, range.start)) throw new StoreError("keyOutside");
+    }
+    return lease;
+  }
+
   /** A deadline that is still to come, as a lease for the rest of its time. */
   #deadline(id: bigint, nowMs: number): (Described & { readonly ageMs: number }) | undefined {
     const { leases } = this.#revisions;
@@ -166,4 +194,12 @@ export class LeaseCalls {
       reply.bytes(state.entries.key(entry));
     }
   }
+}
+
+function endsBefore(range: KeyBounds | undefined, key: Uint8Array): boolean {
+  return range?.behind !== undefined && !isBefore(key, range.behind);
+}
+
+function isBefore(key: Uint8Array, other: Uint8Array): boolean {
+  return compareBytes(key, other, 0, other.length) < 0;
 }

@@ -14,6 +14,7 @@ const writingKinds: ReadonlySet<number> = new Set([
   commandKind.earlierUpgrade,
   commandKind.upgrade,
   commandKind.revoke,
+  commandKind.revokeWithin,
   commandKind.expire,
   commandKind.writeAccounts,
   commandKind.import,
