@@ -1,9 +1,23 @@
-/** The pages for probes: whether this member answers, and whether the cluster does. */
+/** The answers to probes: whether this member answers, and whether the cluster does. */
+import { codes, GrpcError } from "../errors.ts";
 import { etcdVersion, storageVersion } from "./maintenance.ts";
 import { asked } from "./asking.ts";
 import type { Context, ClusterView } from "./context.ts";
 import { failureOf, stateOf } from "./member-state.ts";
 import type { Page } from "../server/gateway.ts";
+
+const healthKey = Buffer.from("health");
+
+/** Whether this is the read of `etcdctl endpoint health`. Version 3.4 makes no other call. */
+export function isHealthCheck(request: { key: Uint8Array; range_end: Uint8Array; serializable: boolean }): boolean {
+  return healthKey.equals(request.key) && request.range_end.length === 0 && !request.serializable;
+}
+
+/** This must come before the check of permissions, because etcdctl takes a denied read for a sign of health. */
+export async function requireHealth(context: Context): Promise<void> {
+  const failure = failureOf(await context.view());
+  if (failure !== undefined) throw new GrpcError(codes.unavailable, `synod: ${failure}`);
+}
 
 export function healthPages(context: Context): ReadonlyMap<string, Page> {
   const read = async (): Promise<void> => {

@@ -26,6 +26,7 @@ import type { Transaction, TransactionReply } from "../store.ts";
 import { asked, optionsOf, readOptionsOf, throwGrpcError } from "./asking.ts";
 import type { Context } from "./context.ts";
 import { deleteOf, keyValueOf, keyValuesOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
+import { isHealthCheck, requireHealth } from "./health.ts";
 import { readList } from "./lists.ts";
 import { streamRange } from "./range-stream.ts";
 
@@ -56,6 +57,10 @@ export function kvMethods(context: Context, limits: RequestLimits = {}): readonl
   return [
     unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, (request, call, parts) => {
       const [range, options] = [rangeOf(request), readOptionsOf(call, request.serializable)];
+      if (isHealthCheck(request))
+        return requireHealth(context)
+          .then(() => context.storeFor(call).range(range, options))
+          .then(rangeAnswer, throwGrpcError);
       const reply =
         range.end === undefined
           ? context.storeFor(call).range(range, options)

@@ -136,8 +136,9 @@ export function maintenanceMethods(context: Context): readonly Method[] {
     ),
     unary("/grpc.health.v1.Health/Check", [], HealthCheckRequest, HealthCheckResponse, async ({ service }) => {
       if (service !== "") throw new GrpcError(codes.notFound, "unknown service");
-      const { leader } = await context.view();
-      return { status: leader === 0n ? ("NOT_SERVING" as const) : ("SERVING" as const) };
+      const view = await context.view();
+      const isServing = view.leader !== 0n && failureOf(view) === undefined;
+      return { status: isServing ? ("SERVING" as const) : ("NOT_SERVING" as const) };
     }),
   ];
 }
