@@ -281,8 +281,9 @@ export class Node implements AsyncDisposable {
     const question = readObject(text);
     const { id, ask, backup, isCancelled } = question;
     if (ask === "status") return JSON.stringify({ id, answer: await this.#sharedStatus() });
+    // What a caller says about its cluster can stop this node, so a client with fewer permissions only gets the answer.
     if (ask === "peer" && this.#peer !== undefined)
-      return JSON.stringify({ id, answer: await this.#peer.answer(question) });
+      return JSON.stringify({ id, answer: await this.#peer.answer(may === "administer" ? question : {}) });
     const refuse = (why: string): string => JSON.stringify({ id, refused: `node ${this.config.node} ${why}` });
     if (ask === "peer") return refuse("was started without peers");
     if (ask !== "backup") return refuse(`does not know the question ${nameSaid(ask)}`);

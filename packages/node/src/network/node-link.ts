@@ -291,6 +291,7 @@ export class NodeLink {
     return {
       connectedNodes,
       majority: this.#watch.majority,
+      admitsStrangers: this.#options.admitsStrangers?.() === true,
       byNode: Object.fromEntries(
         connectedNodes.map((node) => [node, this.transport.trafficWith(endpointOfNode(node))]),
       ),

@@ -16,6 +16,8 @@ export interface NetworkReport {
   /** The numbers of the connected nodes. */
   readonly connectedNodes: readonly number[];
   readonly majority?: Majority;
+  /** Whether the port for clients of etcd serves everybody. */
+  readonly admitsStrangers?: boolean;
   /** Other nodes that have applied different commands. */
   readonly differentNodes: readonly number[];
   readonly clock?: ClockReport;

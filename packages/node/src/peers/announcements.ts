@@ -33,6 +33,7 @@ export class Announcements {
   /** The newest of the addresses that members have told. */
   #told: readonly string[] = [];
   #canReadLog = false;
+  #members: readonly AnnouncedMember[] = [];
 
   constructor(settings: AnnouncedSettings, folder: PeerFolder) {
     this.settings = settings;
@@ -52,7 +53,15 @@ export class Announcements {
   toTell(asked: Place, known: readonly Place[]): Omit<Question, "isSettled"> {
     const members = this.#folder.record.memberAddresses?.flatMap((address) => readPlace(address) ?? []);
     const isUnknown = members?.every((member) => showPlace(member) !== showPlace(asked).toLowerCase());
-    return { announced: known.map(showPlace), isUnknown, clusterToken: this.settings.clusterToken };
+    const member = this.#members.find((each) => addressOf(each) === showPlace(asked).toLowerCase());
+    const memberName = this.#canReadLog && member?.nodes.length ? member.name : undefined;
+    return { announced: known.map(showPlace), isUnknown, memberName, clusterToken: this.settings.clusterToken };
+  }
+
+  /** Whether the caller's cluster has had a member with this name at the address that it calls. */
+  isCalledAs(name: string, question: unknown): boolean {
+    const { memberName, clusterToken } = Object(question);
+    return memberName === name && !this.#isForeign(clusterToken);
   }
 
   /** A member asks this peer, and names the addresses that it knows. */
@@ -60,8 +69,7 @@ export class Announcements {
     const { announced: told, isUnknown, clusterToken } = Object(question);
     if (this.#canReadLog || !Array.isArray(told)) return;
     // The address of a stopped or removed member may have been given to a peer that is meant to form another cluster.
-    const isForeign = new Set([clusterToken, this.settings.clusterToken].filter(Boolean)).size > 1;
-    if (this.#folder.record.founders === undefined && (isUnknown === true || isForeign)) return;
+    if (this.#folder.record.founders === undefined && (isUnknown === true || this.#isForeign(clusterToken))) return;
     const addresses = told.slice(0, maxTold).filter((each) => readPlace(each) !== undefined);
     this.#told = [...new Set([...addresses, ...this.#told])].slice(0, maxTold);
   }
@@ -87,9 +95,10 @@ export class Announcements {
   ): Promise<readonly AnnouncedMember[]> {
     const [client, ofCluster] = [recordOf(cluster, peerNames), this.ofCluster(founders)];
     const members = await client.announced(ofCluster, { signal, deadlineMs });
-    const memberAddresses = members.flatMap(({ peerUrls: [url] }) => url?.replace(/^\w+:\/\//, "").toLowerCase() ?? []);
+    const memberAddresses = members.flatMap((member) => addressOf(member) ?? []);
     if (memberAddresses.join() !== this.#folder.record.memberAddresses?.join()) this.#folder.keep({ memberAddresses });
     this.#canReadLog = true;
+    this.#members = members;
     this.#told = [];
     const own = members.find(({ nodes }) => nodes.at(-1) === node);
     const { clientUrls } = this.settings;
@@ -97,4 +106,12 @@ export class Announcements {
       await client.update({ ...ofCluster, id: own.id, name, clientUrls }, { signal });
     return members;
   }
+
+  #isForeign(clusterToken: unknown): boolean {
+    return new Set([clusterToken, this.settings.clusterToken].filter(Boolean)).size > 1;
+  }
+}
+
+function addressOf({ peerUrls: [url] }: AnnouncedMember): string | undefined {
+  return url?.replace(/^\w+:\/\//, "").toLowerCase();
 }

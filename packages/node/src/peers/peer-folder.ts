@@ -43,6 +43,8 @@ export interface KeptRecord extends PeerRecord {
   readonly memberAddresses?: readonly string[] | undefined;
   /** Whether its node was the only member when it last knew a leader. */
   readonly isAlone?: boolean | undefined;
+  /** The address of the cluster that misses it as a member, while it has formed another one. Its node must not run. */
+  readonly missedAt?: string | undefined;
   /** The latest generation that the command of a recovery knew. Set until the first start. */
   readonly replaceable?: { readonly generation: number } | undefined;
 }
@@ -75,6 +77,7 @@ export class PeerFolder {
           member,
           memberAddresses,
           isAlone,
+          missedAt: text(found.missedAt),
           replaceable,
         }
       : { token: randomUUID() };

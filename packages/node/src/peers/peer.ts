@@ -19,13 +19,14 @@ import { keepCalling } from "./calls.ts";
 import { whyNotToForm } from "./earlier-backup.ts";
 import { beginOrGiveWay } from "./first-start.ts";
 import { isReplaced, runningLater, workingEarlier } from "./generations.ts";
+import { isMissedAt, whyMissed } from "./old-cluster.ts";
 import { localPlaceOf, needsSize, ownPlaceOf, sizeOf, type OwnPlace } from "./own-place.ts";
 import { PeerFolder } from "./peer-folder.ts";
 import { PeerHost, type PeerOptions } from "./peer-host.ts";
 import { PeerKeys } from "./peer-keys.ts";
 import { PeerLock } from "./peer-lock.ts";
 import { viewOf, withCluster } from "./peer-node.ts";
-import { callerOf, clusterOf, type PeerAnswer, type PeerOfNode } from "./peer-state.ts";
+import { callerOf, clusterOf, lineageOf, type Caller, type PeerAnswer, type PeerOfNode } from "./peer-state.ts";
 import { askAll, showAsked, type Asked } from "./questions.ts";
 
 interface Claimed {
@@ -59,6 +60,8 @@ export class Peer implements AsyncDisposable {
   #calledFrom: string | undefined;
   /** The address of a peer that has called since the last round, and belongs to an earlier generation that works. */
   #workingCallerAt: string | undefined;
+  /** The address of a member of another cluster that has called since the last round, and takes this peer for a member. */
+  #missingCallerAt: string | undefined;
   readonly #instance = randomUUID();
   readonly #stopping = new AbortController();
   /** Aborts with the reason when the peer ends, or its node gives up. */
@@ -199,7 +202,9 @@ export class Peer implements AsyncDisposable {
     const answers = [...new Map(answered.map((each) => [each.instance, each])).values()];
     const others = answers.filter((each) => each.instance !== this.#instance);
     const obstacle =
-      (await this.#followRecovery(asked, others, this.#own.name)) ?? (await this.#startNode(this.#own, others));
+      (await this.#giveWayToOldCluster()) ??
+      (await this.#followRecovery(asked, others, this.#own.name)) ??
+      (await this.#startNode(this.#own, others));
     if (obstacle !== undefined) return obstacle;
     const { founders } = this.#folder.record;
     const running = others.filter((each) => each.view !== undefined);
@@ -255,6 +260,29 @@ export class Peer implements AsyncDisposable {
       ...(node && announcements?.toTell(place, this.#known)),
     });
     return askAll(places, this.#keys.keys, questionFor, node?.parts.revoked.keys, (place) => this.#routeTo(place));
+  }
+
+  /** Follows the rule of `old-cluster.ts`. Returns why the peer must not serve, if it must not. */
+  async #giveWayToOldCluster(): Promise<string | undefined> {
+    const callerAt = this.#missingCallerAt;
+    this.#missingCallerAt = undefined;
+    const isMissed =
+      callerAt !== undefined && (await isMissedAt(callerAt, await this.#state(), (places) => this.#ask(places)));
+    const missedAt = isMissed ? callerAt : this.#folder.record.missedAt;
+    if (missedAt === undefined) return undefined;
+    try {
+      if (isMissed) this.#folder.keep({ missedAt });
+    } finally {
+      if (this.#host.node !== undefined) await this.#host.listen();
+    }
+    return whyMissed(missedAt);
+  }
+
+  /** Without TLS anybody can pose as a member. That must give no power over a member whose clients need credentials. */
+  async #mayTrustCallers(): Promise<boolean> {
+    if (this.#keys.keys !== undefined) return true;
+    const seen = await this.#host.node?.parts.observer.look();
+    return seen?.threads[0]?.network?.admitsStrangers === true;
   }
 
   /** Follows the rule of `generations.ts`. Returns why the peer must wait, if it must. */
@@ -449,17 +477,27 @@ export class Peer implements AsyncDisposable {
     }
   }
 
-  readonly #answer = (question: unknown): Promise<PeerAnswer> => {
+  readonly #answer = async (question: unknown): Promise<PeerAnswer> => {
     this.#announcements?.hear(question);
     const [caller, { founders }] = [callerOf(Object(question).caller), this.#folder.record];
     if (founders === undefined) this.#calledFrom ??= caller?.address;
     else if (caller !== undefined && workingEarlier(founders, [caller])) {
       this.#workingCallerAt = caller.address;
       this.#woken.abort();
+    } else if (caller !== undefined && this.#isMissedBy(caller, question) && (await this.#mayTrustCallers())) {
+      this.#missingCallerAt = caller.address;
+      this.#woken.abort();
     }
     if (Object(question).isSettled !== true && this.#waiting === undefined) this.#woken.abort();
     return this.#state();
   };
+
+  #isMissedBy(caller: Caller, question: unknown): boolean {
+    const { founders = [], name = "" } = this.#folder.record;
+    // The generations decide between a cluster and its recovery.
+    if (lineageOf(caller.founders ?? []).cluster === lineageOf(founders).cluster) return false;
+    return this.#folder.isAlone && this.#announcements?.isCalledAs(name, question) === true;
+  }
 
   /** Its name is empty until it has found itself, and while its recovered folder has not begun. Peers ignore such an answer. */
   async #state(): Promise<PeerAnswer> {

@@ -45,6 +45,8 @@ export interface Question {
   readonly announced?: readonly string[] | undefined;
   /** Whether the asked address is not among those that the asking peer last read from the log. */
   readonly isUnknown?: boolean | undefined;
+  /** The name of the member that has run at the asked address, if the asking peer can read the log. */
+  readonly memberName?: string | undefined;
   /** etcd's `--initial-cluster-token`, if the asking peer has one. */
   readonly clusterToken?: string | undefined;
 }
