@@ -140,7 +140,7 @@ test("a stop completes the backup under load, and its newest files cannot vanish
   const node = await world.start();
   await (await world.reach()).client().put("count", "last");
   await node.close();
-  const [head = "", newest = ""] = [...globSync(join(target, "*/head")), ...logsIn(target).slice(-1)];
+  const [head = "", newest = ""] = [...globSync(join(target, "*/heads/*/*.head")), ...logsIn(target).slice(-1)];
   for (const [lost, why] of [
     [newest, /\.log is missing/],
     [head, /head is missing/],
@@ -181,7 +181,7 @@ test("once a backup is encrypted, no plain file is added or believed", { timeout
 
   // A backup in another target has the later slots in plain files.
   await world.runOnce({ backup: plain });
-  cpSync(plain, target, { recursive: true, filter: (path) => !path.endsWith("head") });
+  cpSync(plain, target, { recursive: true, filter: (path) => !path.endsWith("heads") });
   await expect(restored()).rejects.toThrow(/is not encrypted, although earlier files are/);
   cpSync(plain, target, { recursive: true });
   await expect(restored()).rejects.toThrow(/is not encrypted, although earlier files are/);
@@ -208,7 +208,7 @@ test("peers that have all lost their folders wait for a restore, twice", { timeo
 });
 
 /** A peer wrote a key and a job without a key for its backup, then two more keys with one, and was killed. */
-test.for(["peer-with-backup", "peer-with-head"])(
+test.for(["peer-with-backup", "peer-with-head", "peer-with-last-head"])(
   "the released %s opens whole, and continues its backup",
   { timeout },
   async (name) => {

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { Archive } from "../src/backup/continuous/archive.ts";
 import { BackupError } from "../src/backup/continuous/backup-error.ts";
 import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
-import { findHead } from "../src/backup/continuous/head.ts";
+import { expectedOf, findHead } from "../src/backup/continuous/head.ts";
 import { findMissing } from "../src/backup/continuous/missing-files.ts";
 import { logFolder, logName, manifestName, partName, snapshotFolder } from "../src/backup/continuous/names.ts";
 import { BackupWriter, type BackupSource } from "../src/backup/continuous/writer.ts";
@@ -72,6 +72,48 @@ test("a folder that is replaced by an earlier state just before a write gets the
   apply();
   const slots = async () => (await archive.catalog()).logs.map(({ first, last }) => `${first}-${last.slot}`);
   await expect.poll(slots).toEqual(["1-1", "2-3"]);
+});
+
+test("no name is written twice, and nothing while the cluster is idle", async () => {
+  const { target, archive, apply } = leaderOf(newFolder());
+  const writing = vi.spyOn(target, "write");
+  const clock = vi.spyOn(Date, "now");
+  onTestFinished(() => clock.mockRestore());
+  for (const slot of [1, 2]) {
+    apply();
+    clock.mockReturnValue(Date.now() + 1000);
+    await expect.poll(async () => (await findHead(archive))?.last.slot).toBe(slot);
+  }
+  await expect.poll(() => archive.heads()).toHaveLength(1);
+  // Each jump makes the leader read the head again.
+  const reading = vi.spyOn(archive, "heads");
+  await expect.poll(() => (clock.mockReturnValue(Date.now() + 6000), reading.mock.calls.length)).toBeGreaterThan(2);
+  const names = writing.mock.calls.map(([name]) => name);
+  expect(names).toHaveLength(4);
+  expect(new Set(names).size).toBe(4);
+});
+
+test("a target that refuses removals has the newest head, also when all of the log is lost", async () => {
+  const folder = newFolder();
+  const { target, archive, apply } = leaderOf(folder);
+  vi.spyOn(target, "remove").mockRejectedValue(new BackupError("access denied"));
+  for (const slot of [1, 2]) {
+    apply();
+    await expect.poll(async () => (await archive.heads()).length).toBe(slot);
+  }
+  rmSync(`${folder}/cluster/log`, { recursive: true });
+  expect((await findHead(archive))?.last.slot).toBe(2);
+});
+
+test("a head is found although the writer replaces it after it was listed", async () => {
+  const { archive, apply } = leaderOf(newFolder());
+  apply();
+  await expect.poll(() => archive.heads()).toHaveLength(1);
+  const listed = await archive.heads();
+  apply();
+  await expect.poll(() => archive.heads()).not.toContain(listed[0]);
+  vi.spyOn(archive, "heads").mockResolvedValueOnce(listed);
+  expect((await expectedOf(archive)).end).toMatchObject({ last: { slot: 2 } });
 });
 
 test("a node that is behind the end of its backup holds its clients until it has caught up", async () => {

@@ -1,15 +1,17 @@
 /**
- * The files of one cluster in a target. Except for the head, each is written once and never changed:
+ * The files of one cluster in a target. Each is written once and never changed:
  *
  *     a line in JSON | the body, perhaps encrypted | CRC-32C of both u32
  */
 import { crc32c, setU32, u32 } from "@synod/wire";
 import * as Option from "effect/Option";
 import * as Schema from "effect/Schema";
-import { BackupError, BadFile, MissingKey } from "./backup-error.ts";
+import { BackupError, BadFile, MissingFile, MissingKey } from "./backup-error.ts";
 import { BackupKey } from "./encryption.ts";
 import {
   chainAmong,
+  headFolder,
+  isHeadName,
   lastSlotIn,
   logFolder,
   logFoldersAmong,
@@ -114,6 +116,23 @@ export class Archive {
     return logsAmong(logFolder(folder), await this.#target.list(this.#path(logFolder(folder))));
   }
 
+  /** The names of the heads in the last folder that has any, from the oldest to the newest. */
+  async heads(): Promise<readonly string[]> {
+    // A bucket with versioning lists removed files slowly, so all folders of heads are listed only if necessary.
+    const newest = (await this.logFolders()).at(-1);
+    const likely = newest === undefined ? [] : await this.#headsIn(newest);
+    if (likely.length > 0) return likely;
+    for (const folder of logFoldersAmong(await this.#target.list(this.#path("heads"))).toReversed()) {
+      const heads = await this.#headsIn(folder);
+      if (heads.length > 0) return heads;
+    }
+    return [];
+  }
+
+  async #headsIn(folder: number): Promise<readonly string[]> {
+    return (await this.filesIn(headFolder(folder))).filter(isHeadName).toSorted();
+  }
+
   /** The file with the last slot of the log. */
   async newestLog(): Promise<LogEntry | undefined> {
     for (const folder of (await this.logFolders()).toReversed()) {
@@ -163,7 +182,7 @@ export class Archive {
   async read(name: string): Promise<ArchivedFile> {
     const bytes = await this.#target.read(this.#path(name));
     const shown = this.show(name);
-    if (bytes === undefined) throw new BadFile(`${shown} is missing`);
+    if (bytes === undefined) throw new MissingFile(`${shown} is missing`);
     const end = bytes.length - checksumBytes;
     if (end <= 0 || crc32c(bytes, 0, end) !== u32(bytes, end))
       throw new BadFile(`${shown} is damaged: its checksum is wrong`);
@@ -231,8 +250,9 @@ export class Archive {
     return this.#target.remove(this.#path(name));
   }
 
-  removeLogs(folder: number): Promise<void> {
-    return this.#target.removeFolder(this.#path(logFolder(folder)));
+  async removeLogs(folder: number): Promise<void> {
+    await this.#target.removeFolder(this.#path(headFolder(folder)));
+    await this.#target.removeFolder(this.#path(logFolder(folder)));
   }
 
   #path(name: string): string {

@@ -15,5 +15,7 @@ export class BackupError extends Error {
 /** One file is damaged or missing. Other files may have the same slots. */
 export class BadFile extends BackupError {}
 
+export class MissingFile extends BadFile {}
+
 /** A file is encrypted with a secret that was not given. */
 export class MissingKey extends BackupError {}

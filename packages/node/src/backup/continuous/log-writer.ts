@@ -12,7 +12,7 @@ import { marksOf, type Standing } from "./standing.ts";
 
 /** A leader that has not reached the end of the backup after this time never will. */
 const catchingUpMs = 5000;
-/** The head is recorded this often while clients write, and read and written again this often while they do not. */
+/** The head is recorded this often while clients write, and read again this often while they do not. */
 export const headMs = 5000;
 
 export class LogWriter {
@@ -88,7 +88,7 @@ export class LogWriter {
     await archive.write(newest.name, bytes, previous?.name);
     // Another writer may have been faster, or the folder may have been unmounted.
     const [found] = await Promise.allSettled([readHead(archive)]);
-    if (found.status === "rejected" || nameIn(found.value) !== head?.newest.name) {
+    if (found.status === "rejected" || nameIn(found.value.head) !== head?.newest.name) {
       // A file that stays lies beside the chain, and does no harm.
       await Promise.allSettled([archive.remove(newest.name)]);
       if (found.status === "rejected") throw found.reason;
@@ -99,7 +99,7 @@ export class LogWriter {
     // Clients may have written in a gap.
     const before = previous === undefined ? undefined : head?.request;
     const next = { newest, filesInFolder: count + 1, last: mark, request: request ?? before ?? mark, plainThrough };
-    await writeHead(archive, next);
+    await writeHead(archive, next, found.value);
     [this.#head, this.#seenAtMs] = [next, Date.now()];
     this.#recordWhenDue();
     return true;
@@ -138,11 +138,21 @@ export class LogWriter {
     const mustEncrypt = head !== undefined && archive.encrypts && head.plainThrough === undefined;
     const plainThrough = mustEncrypt ? Math.max(slot, (await archive.newestSnapshot())?.slot ?? 0) : head?.plainThrough;
     const next = head && { ...head, plainThrough };
-    // By the time in the head, a restore tells a cluster that has ended from one that is idle beside a rehearsal.
-    if (next !== undefined && (leads || mustEncrypt)) await writeHead(archive, next);
+    if (next !== undefined && (mustEncrypt || (leads && (await this.#needsHead(next))))) await this.#renewHead(next);
     [this.#head, this.#seenAtMs] = [next, Date.now()];
     if (slot < recorded) this.place = undefined;
     this.#recordWhenDue();
+  }
+
+  /** By the time in the head, a restore tells a cluster that has ended from one that is idle beside a rehearsal. */
+  async #needsHead({ atMs }: Head): Promise<boolean> {
+    return atMs === undefined || this.#backup.seemsEnded(this.archive);
+  }
+
+  async #renewHead(head: Head): Promise<void> {
+    const found = await readHead(this.archive);
+    // The head of a faster writer stays, and the next look finds it.
+    if ((nameIn(found.head) ?? head.newest.name) === head.newest.name) await writeHead(this.archive, head, found);
   }
 
   /** A record fills a slot, so only requests of clients make the next one due. */

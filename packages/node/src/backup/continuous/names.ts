@@ -4,7 +4,7 @@
  *     snapshots/POINT/N.part                  the parts of a snapshot
  *     snapshots/POINT.snapshot                written last: the snapshot is complete
  *     log/SLOT/FIRST-POINT-sSINCE-LINK.log    the slots from FIRST to that of POINT, in folders of successive files
- *     head                                    names the newest file of the log
+ *     heads/SLOT/NUMBER-ID.head               names the newest file of the log, which is in log/SLOT
  *
  *     POINT is SLOT-TIME-rREVISION
  *     LINK is PARENT-ID: the random id of the file before, and its own
@@ -29,7 +29,16 @@ export interface LogEntry {
   readonly link?: { readonly parent: string; readonly id: string } | undefined;
 }
 
-export const headName = "head";
+/** The head of an earlier release, which wrote this name again and again. */
+export const earlierHeadName = "head";
+export const headFolder = (first: number): string => `heads/${padded(first)}`;
+export const isHeadName = (name: string): boolean => /\/\d{16}-[\da-f]+\.head$/.test(name);
+
+/** A new name for the head that names this file of the log. It sorts after the head that it replaces. */
+export function headName(log: LogEntry, replaced = ""): string {
+  const number = Number(/\/(\d{16})-/.exec(replaced)?.[1] ?? 0) + 1;
+  return `${headFolder(Number(log.name.split("/")[1]))}/${padded(number)}-${randomBytes(6).toString("hex")}.head`;
+}
 
 /** The link of the file that follows this one. */
 export function linkAfter(previous: LogEntry | undefined): LogEntry["link"] {

@@ -109,6 +109,17 @@ export class OwnBackup {
         };
   }
 
+  /** Whether a later generation has begun since this backup was last written, and so would be taken for its successor. */
+  async seemsEnded(own: Archive): Promise<boolean> {
+    const all = await this.#options.list();
+    const later = all.filter(({ cluster, generation }) => cluster === own.cluster && generation > own.generation);
+    if (later.length === 0) return false;
+    const period = await periodOf(own);
+    const renewed = { ...period, toMs: Date.now() };
+    // If the other cluster's clock is ahead, a new head does not help yet.
+    return (await Promise.all(later.map(periodOf))).some((other) => follows(other, period) && !follows(other, renewed));
+  }
+
   /** One that has followed this generation, or an earlier one that has more than the survivors from which this one is about to begin. */
   async #newerGeneration(own: Archive, isNew: boolean, all: readonly Archive[]): Promise<Archive | undefined> {
     const { recoveredThrough } = this.#options;

@@ -13,7 +13,7 @@ export interface Period {
   readonly first: SnapshotEntry | undefined;
   /** Undefined also if the backup has another key. */
   readonly head: Head | undefined;
-  /** When its cluster was last known to run; 0 if it has no files. */
+  /** When its cluster last wrote there; 0 if it has no files. */
   readonly toMs: number;
 }
 
