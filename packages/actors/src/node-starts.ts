@@ -8,7 +8,7 @@
  * node itself compares, because it has the whole list, while a disconnected peer may remember an old start.
  */
 import { StorageError } from "@synod/storage";
-import { isFull, isThere, readIfThere, writeWholeFile, writeWholeFileLater } from "@synod/storage/internal";
+import { ChangingFile, isFull, isThere, readIfThere, writeWholeFile } from "@synod/storage/internal";
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -31,7 +31,7 @@ const keptStarts = 1000;
 
 export class NodeStarts {
   readonly #folder: string;
-  readonly #list: string;
+  readonly #list: ChangingFile;
   readonly #beside: string;
   #starts: readonly Start[] = [];
   /** The latest start that others remember. */
@@ -40,7 +40,7 @@ export class NodeStarts {
   /** @param cluster the data folder of the cluster, which contains the folders of the nodes. @throws StorageError */
   constructor(cluster: string, node: number) {
     this.#folder = join(cluster, `node-${node}`);
-    this.#list = join(this.#folder, "starts.json");
+    this.#list = new ChangingFile(join(this.#folder, "starts"));
     this.#beside = join(cluster, `node-${node}.start`);
     this.reload();
   }
@@ -84,7 +84,7 @@ export class NodeStarts {
     if (found.length > 0 && !found.some(({ name, signs }) => name === latest.name && signs >= latest.signs))
       throw new StorageError("corrupt", this.#folder, "an old copy has replaced this folder while the node ran");
     const starts = [...this.#starts.slice(0, -1), { ...latest, signs: latest.signs + 1 }];
-    await writeWholeFileLater(this.#list, showList(starts));
+    await this.#list.writeLater(showList(starts));
     this.#starts = starts;
   }
 
@@ -129,7 +129,7 @@ export class NodeStarts {
     const start = { number: before + 1, name: randomBytes(8).toString("hex"), signs: 0 };
     const starts = [...earlier, start].slice(-keptStarts);
     ignoreFullDisk(() => {
-      writeWholeFile(this.#list, showList(starts));
+      this.#list.write(showList(starts));
       this.#starts = starts;
       // This file is not synced, because every start would have to wait. If it is lost, the other nodes still remember
       // the start.
@@ -151,8 +151,8 @@ function ignoreFullDisk(write: () => void): void {
   }
 }
 
-function readList(path: string): readonly Start[] {
-  const text = readIfThere(path);
+function readList(file: ChangingFile): readonly Start[] {
+  const text = file.read();
   if (text === undefined) return [];
   try {
     return [JSON.parse(text)].flat().map((mark) => {
@@ -161,7 +161,7 @@ function readList(path: string): readonly Start[] {
       return start;
     });
   } catch (cause) {
-    throw new StorageError("corrupt", path, "expected the starts of the node, as JSON", { cause });
+    throw new StorageError("corrupt", file.path, "expected the starts of the node, as JSON", { cause });
   }
 }
 

@@ -16,7 +16,7 @@ import { syncCopiedFolder } from "./sync-copy.ts";
 import { unfinishedRecovery } from "./unfinished-recovery.ts";
 
 /** What the folder of a node contains before its first start. */
-const ownFiles = /^(node-\d+|machine-version|(cluster|generation|places|revoked)\.json)$/;
+const ownFiles = /^(node-\d+|machine-version|places|(cluster|generation|places|revoked)\.json)$/;
 
 /** The versions of the folder that this release reads. */
 const formats = [3, 4, 5];

@@ -450,7 +450,7 @@ test("each step of a swap of folders is durable before the next one begins", () 
 const reads = [
   ["a log", "openSync", /\.log$/],
   ["a snapshot", "openSync", /\.snapshot$/],
-  ["a survivor", "readFileSync", /places\.json$/],
+  ["a survivor", "readFileSync", /places$/],
 ] as const;
 const readErrors = ["EMFILE", "EIO", "EACCES"].flatMap((code) => reads.map((read) => [code, ...read] as const));
 
@@ -477,7 +477,7 @@ test("a segment that stays unreadable counts as lost in a copy without it", asyn
 test("a read error does not make a target look as if it had no data, or no keys", async () => {
   const { data } = await nodeWith(1, []);
   expect(keysOf({ peer: { data } })).toBeUndefined();
-  for (const name of ["openSync", "readFileSync"] as const) failFiles(name, /(places\.json|key\.pem)$/, "EIO");
+  for (const name of ["openSync", "readFileSync"] as const) failFiles(name, /(places|key\.pem)$/, "EIO");
   await expect(Effect.runPromise(clusterOfTarget({ peer: { data } }))).rejects.toThrow("EIO");
   expect(() => keysOf({ peer: { data } })).toThrow("EIO");
 });

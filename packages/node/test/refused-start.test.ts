@@ -12,7 +12,7 @@ test("a start and the version of the machine are recorded only once the node has
   });
   await makeFolders(nodes);
   const [{ data, listen } = expect.unreachable()] = nodes.configs;
-  const recorded = () => ["node-1/starts.json", "machine-version"].map((name) => existsSync(join(data, name)));
+  const recorded = () => ["node-1/starts", "machine-version"].map((name) => existsSync(join(data, name)));
   {
     await using other = createServer().listen(listen);
     await once(other, "listening");

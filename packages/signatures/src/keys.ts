@@ -1,8 +1,9 @@
 /** The keys of nodes. A node's private key never leaves the node; its public key is known to all nodes. */
 import { createPrivateKey, createPublicKey, generateKeyPairSync } from "node:crypto";
-import { chmodSync, closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync } from "node:fs";
+import { chmodSync, closeSync, fsyncSync, mkdirSync, openSync, readFileSync } from "node:fs";
 import { statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import stubborn from "stubborn-fs";
 
 /** A pair of keys as text, which can be written to a file or sent to a thread. */
 export interface KeyPair {
@@ -41,7 +42,8 @@ export function makeKeyPair(file: string): void {
   // The file is created completely or not at all. With half a key, the node could never start again.
   writeFileSync(`${file}.new`, newKeyPair().privateKey, { mode: 0o600, flush: true });
   chmodSync(`${file}.new`, 0o600);
-  renameSync(`${file}.new`, file);
+  // On Windows, a rename fails while a virus scanner has the file open.
+  stubborn.retry.renameSync({ timeout: process.platform === "win32" ? 5000 : 0 })(`${file}.new`, file);
   syncFolder(dirname(file));
 }
 

@@ -2,7 +2,9 @@
 export * from "./index.ts";
 export * from "./error.ts";
 export * from "./files.ts";
-export { writeWholeFile, writeWholeFileLater } from "./whole-file.ts";
+export { writeWholeFile } from "./whole-file.ts";
+export { ChangingFile } from "./changing-file.ts";
+export { rename, renameSync } from "./rename.ts";
 export * from "./file-snapshots.ts";
 export { salvageLog } from "./log-salvage.ts";
 export { changeBuffers } from "./kept-buffers.ts";

@@ -8,6 +8,7 @@ import { dirname, resolve } from "node:path";
 import { errorCode, errorMessage, isFull, StorageError } from "./error.ts";
 import type { FileLayer, OpenFile } from "./files.ts";
 import { GradualRemoval, hold } from "./gradual-removal.ts";
+import { renameSync } from "./rename.ts";
 import { syncInThread } from "./sync-threads.ts";
 import { SyncTimes } from "./sync-times.ts";
 
@@ -47,7 +48,7 @@ export function nodeFiles(options: NodeFilesOptions = {}): FileLayer {
     },
     list: (folder) => attempt(folder, "list", () => list(folder)),
     createFolder: (folder) => attempt(folder, "create", () => createFolder(resolve(folder), 0o700)),
-    rename: (from, to) => attempt(from, "rename", () => fs.renameSync(from, to)),
+    rename: (from, to) => attempt(from, "rename", () => renameSync(from, to)),
     remove: (path) =>
       attempt(path, "remove", () => (settings.sync === "later" ? removeLater(path) : fs.unlinkSync(path))),
     removeGradually:

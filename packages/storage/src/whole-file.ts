@@ -1,10 +1,11 @@
 /**
  * Writes small files completely or not at all: after a crash, the file has its old content or the new one.
  */
-import { renameSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { nodeFiles, syncFolderLater } from "./node-files.ts";
+import { renameSync } from "./rename.ts";
 
 export function writeWholeFile(path: string, text: string): void {
   writeFileSync(`${path}.new`, text, { flush: true });

@@ -1,10 +1,10 @@
 /**
  * Writes a backup file completely or not at all; an earlier file stays until the new one is complete.
  */
-import { errorCode, errorMessage, nodeFiles } from "@synod/storage/internal";
+import { errorCode, errorMessage, nodeFiles, rename } from "@synod/storage/internal";
 import { randomUUID } from "node:crypto";
 import { fstatSync, lstatSync, rmSync, type Stats } from "node:fs";
-import { open, readdir, rename, rm, stat, type FileHandle } from "node:fs/promises";
+import { open, readdir, rm, stat, type FileHandle } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { ShellError } from "@synod/client/internal/prompt";
 

@@ -1,8 +1,8 @@
 /** Creates folders with files for operators to copy. Existing files are never overwritten. */
 import { ConfigurationError } from "@synod/cluster";
-import { errorCode, isThere, nodeFiles } from "@synod/storage/internal";
+import { errorCode, isThere, nodeFiles, rename } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
-import { mkdir, open, readdir, rename, rm, stat, writeFile, type FileHandle } from "node:fs/promises";
+import { mkdir, open, readdir, rm, stat, writeFile, type FileHandle } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { showCause } from "../config/sources.ts";
 

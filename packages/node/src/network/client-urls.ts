@@ -14,7 +14,7 @@ export class ClientUrls {
   /** @param own undefined if this node serves no clients of etcd */
   constructor(folder: string, node: number, own: string | undefined) {
     this.#node = node;
-    this.#file = new KnownPlaces(folder, "client-urls.json");
+    this.#file = new KnownPlaces(folder, "client-urls");
     this.#urls = urlsIn(this.#file.read());
     this.#set(node, own);
   }

@@ -2,21 +2,21 @@
  * Remembers the last known addresses of the other nodes. The configuration contains only the nodes with which the
  * cluster began. If all of them were replaced and all nodes start at once, they find each other through this file.
  */
-import { readIfThere, writeWholeFile } from "@synod/storage/internal";
+import { ChangingFile } from "@synod/storage/internal";
 import { join } from "node:path";
 
 export class KnownPlaces {
-  readonly #path: string;
+  readonly #file: ChangingFile;
   #kept = "";
 
   /** @param folder the data folder of the node */
-  constructor(folder: string, name = "places.json") {
-    this.#path = join(folder, name);
+  constructor(folder: string, name = "places") {
+    this.#file = new ChangingFile(join(folder, name));
   }
 
   /** The stored addresses. They must be checked like those that another node reports. */
   read(): unknown {
-    const text = readIfThere(this.#path);
+    const text = this.#file.read();
     if (text === undefined) return undefined;
     try {
       return JSON.parse(text);
@@ -31,7 +31,7 @@ export class KnownPlaces {
     const text = `${JSON.stringify(places)}\n`;
     if (text === this.#kept) return;
     try {
-      writeWholeFile(this.#path, text);
+      this.#file.write(text);
       this.#kept = text;
     } catch (failure) {
       if (!(failure instanceof Error)) throw failure;

@@ -1,7 +1,7 @@
 /**
  * Remembers the latest start that each other node has reported. Nodes send each other these starts: see `NodeStarts`.
  */
-import { errorCode, readIfThere, StorageError, writeWholeFile, writeWholeFileLater } from "@synod/storage/internal";
+import { ChangingFile, errorCode, StorageError } from "@synod/storage/internal";
 import { join } from "node:path";
 import { isSameStart, isStartMark, type StartMark } from "@synod/actors/internal";
 
@@ -12,14 +12,14 @@ import { isSameStart, isStartMark, type StartMark } from "@synod/actors/internal
 const keptDisks = 256;
 
 export class KnownStarts {
-  readonly #path: string;
+  readonly #file: ChangingFile;
   readonly #latest: Map<string, StartMark>;
   #kept = "";
 
   /** @param folder the data folder of this node */
   constructor(folder: string) {
-    this.#path = join(folder, "starts.json");
-    this.#latest = readStarts(this.#path);
+    this.#file = new ChangingFile(join(folder, "starts"));
+    this.#latest = readStarts(this.#file);
   }
 
   /** All remembered starts, for the greeting. */
@@ -47,7 +47,7 @@ export class KnownStarts {
     const text = this.#text;
     if (text === this.#kept) return;
     const isLatest = (): boolean => text === this.#text;
-    await writeWholeFileLater(this.#path, text, isLatest);
+    await this.#file.writeLater(text, isLatest);
     if (isLatest()) this.#kept = text;
   }
 
@@ -59,7 +59,7 @@ export class KnownStarts {
     const text = this.#text;
     if (text === this.#kept) return;
     try {
-      writeWholeFile(this.#path, text);
+      this.#file.write(text);
       this.#kept = text;
     } catch (failure) {
       if (errorCode(failure) === undefined) throw failure;
@@ -69,12 +69,12 @@ export class KnownStarts {
   }
 }
 
-function readStarts(path: string): Map<string, StartMark> {
-  const text = readIfThere(path);
+function readStarts(file: ChangingFile): Map<string, StartMark> {
+  const text = file.read();
   if (text === undefined) return new Map();
   try {
     return new Map(Object.entries<unknown>(Object(JSON.parse(text))).map(([disk, start]) => [disk, String(start)]));
   } catch (cause) {
-    throw new StorageError("corrupt", path, "expected the latest start of each node, as JSON", { cause });
+    throw new StorageError("corrupt", file.path, "expected the latest start of each node, as JSON", { cause });
   }
 }

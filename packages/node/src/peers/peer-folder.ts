@@ -15,12 +15,14 @@ import {
   isThere,
   nodeFiles,
   readIfThere,
+  renameSync,
   StorageError,
   writeWholeFile,
 } from "@synod/storage/internal";
 import { randomInt, randomUUID } from "node:crypto";
-import { readdirSync, renameSync, rmSync, statSync } from "node:fs";
+import { readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { beginSwap, commitSwap, finishSwap } from "../recovery/folder-swap.ts";
 import { formerAddresses } from "../recovery/former-nodes.ts";
 import { hasStarted } from "../recovery/node-folders.ts";
@@ -225,7 +227,9 @@ export function writeRecoveredPeer(data: string, into: string, recovered: Founde
 function writeRecord(folder: string, record: KeptRecord): void {
   const path = join(folder, "peer.json");
   try {
-    writeWholeFile(path, `${JSON.stringify(record)}\n`);
+    const text = `${JSON.stringify(record)}\n`;
+    // Tools such as nodemon restart the program after each write of a `.json` file.
+    if (!isDeepStrictEqual(readJson(readIfThere(path)), JSON.parse(text))) writeWholeFile(path, text);
   } catch (cause) {
     throw new StorageError("io", path, `cannot write it: ${errorMessage(cause)}`, { cause });
   }

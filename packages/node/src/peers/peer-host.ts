@@ -89,7 +89,7 @@ export class PeerHost {
       name: own.name,
       hasOldData: undefined,
       isSetAside: undefined,
-      isAlone: undefined,
+      isAlone: founders.length === 1 && node === 1 ? undefined : false,
     });
     this.#isLost = false;
     await this.start(own, founders, node);

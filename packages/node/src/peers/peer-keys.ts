@@ -1,7 +1,7 @@
 /** The keys of a peer. From a secret, it makes them itself and writes them to files, which its node reads like any others. */
-import { errorCode, isThere, nodeFiles } from "@synod/storage/internal";
+import { errorCode, isThere, nodeFiles, renameSync } from "@synod/storage/internal";
 import { secureContextOf } from "@synod/transports/internal/network";
-import { chmodSync, renameSync, writeFileSync } from "node:fs";
+import { chmodSync, writeFileSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { checkCertificateFiles, keysIn } from "../certificates/certificate-files.ts";

@@ -17,9 +17,7 @@ const files = [
   revokedFile,
   "cluster.json",
   "disks.json",
-  "starts.json",
-  "places.json",
-  "client-urls.json",
+  ...["starts", "places", "client-urls"].flatMap((name) => [name, `${name}.json`]),
   "machine-version",
 ];
 const isOfCluster = (name: string): boolean =>

@@ -132,7 +132,7 @@ const lockAndRead = Effect.fnUntraced(function* (data: string) {
 /** Clients learn the addresses from the nodes, and the configuration of a node that joined later lacks its own. */
 function writePlaces(folder: string, members: readonly NodeConfig[]): void {
   const places = Object.fromEntries(members.map(({ node, advertise }) => [node, showPlace(advertise)]));
-  writeWholeFile(join(folder, "places.json"), `${JSON.stringify(places)}\n`);
+  writeWholeFile(join(folder, "places"), `${JSON.stringify(places)}\n`);
 }
 
 function addressesOf(target: Target): readonly string[] {

@@ -2,7 +2,7 @@
 import { mayPass } from "@synod/actors/internal";
 import { attempt, readMarker, type Marker } from "@synod/cluster/internal";
 import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
-import { isThere, nodeFiles, readIfThere } from "@synod/storage/internal";
+import { ChangingFile, isThere, nodeFiles, readIfThere } from "@synod/storage/internal";
 import { readPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
@@ -33,7 +33,7 @@ export function nodeFoldersIn(data: string): readonly string[] {
 
 /** False for a folder as `synod init` or a recovery wrote it. */
 export function hasStarted(folder: string, node: number): boolean {
-  return isThere(join(folder, `node-${node}`, "starts.json"));
+  return isThere(new ChangingFile(join(folder, `node-${node}`, "starts")).path);
 }
 
 /** Undefined unless it is the complete folder of a single node. */
@@ -43,7 +43,7 @@ export const readNodeFolder = Effect.fnUntraced(function* (path: string) {
   if (marker === undefined || node === undefined || marker.unfinished === true) return undefined;
   return yield* attempt(path, (): NodeFolder => {
     const { generation = 0, former = [], isReplaced = false } = readGeneration(path) ?? {};
-    const places = Object.values<unknown>(Object(readJson(readIfThere(join(path, "places.json")))));
+    const places = Object.values<unknown>(Object(readJson(new ChangingFile(join(path, "places")).read())));
     // Only the first addresses are called, and the nodes with the highest numbers are the most likely to run.
     const addresses = [...places.toReversed(), ...former].filter((each) => readPlace(each) !== undefined).map(String);
     const revoked = readRevokedKeys(readJson(readIfThere(join(path, revokedFile))));

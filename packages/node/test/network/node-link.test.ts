@@ -366,7 +366,7 @@ test("a node stops its roles when it finds an old copy in place of its folder", 
   mkdirSync(join(folder, "node-1"));
   const { link, notices } = newLink(1, 0, {}, { folder });
   await link.open();
-  const starts = join(folder, "node-1", "starts.json");
+  const starts = join(folder, "node-1", "starts");
   const copy = readFileSync(starts);
   await link.recordRunning();
   expect(notices).toEqual([]);

@@ -175,7 +175,7 @@ test("a crash while a start is recorded does not make a folder look old, and the
   cpSync(join(root, "before"), beside);
   expect(startsOf(high).failure).toBeUndefined();
   startsOf(high).begin();
-  rmSync(join(folderOf(high), `node-${high}`, "starts.json"));
+  rmSync(join(folderOf(high), `node-${high}`, "starts"));
   startsOf(high).begin();
   expect(startsOf(high).failure).toMatchObject({ reason: "corrupt" });
   startsOf(high).beginAsNewMember();

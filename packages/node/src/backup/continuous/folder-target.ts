@@ -2,9 +2,9 @@
  * A backup in a folder. Each call has one file operation under way at a time: a mount that hangs must not occupy all
  * threads of libuv, which also sync the node's files.
  */
-import { errorCode, syncFolderLater } from "@synod/storage/internal";
+import { errorCode, rename, syncFolderLater } from "@synod/storage/internal";
 import { randomUUID } from "node:crypto";
-import { mkdir, open, readdir, readFile, rename, rm, rmdir } from "node:fs/promises";
+import { mkdir, open, readdir, readFile, rm, rmdir } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { showCause } from "../../config/sources.ts";
 import { BackupError } from "./backup-error.ts";
