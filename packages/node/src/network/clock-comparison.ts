@@ -135,7 +135,8 @@ export class ClockComparison {
     const othersMs = answers.flatMap((each) =>
       each.correctionMs === undefined ? [] : offsetOf(each) + each.correctionMs,
     );
-    const knownMs = presentMs ?? othersMs[0] ?? (highMs - lowMs <= maxSpreadMs ? lowMs : undefined);
+    // A node that has just started may have taken itself for the only member, so a time that was compared comes first.
+    const knownMs = clock.offsetMs ?? othersMs[0] ?? presentMs ?? (highMs - lowMs <= maxSpreadMs ? lowMs : undefined);
     this.#isUndecided = knownMs === undefined;
     if (knownMs === undefined) return;
     const agrees = ownMs - lowMs <= toleranceMs && highMs - ownMs <= toleranceMs;

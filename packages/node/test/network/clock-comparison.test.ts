@@ -21,13 +21,14 @@ function nodesWith(hours: (number | undefined)[]) {
     for (const { from, to, said } of texts) at(to, (comparison) => comparison.hear(from, said));
     texts.length = 0;
   };
-  const start = (node: number) => {
+  const start = (node: number, seemsAlone = false) => {
     const clock = new NodeClock();
     const say = (to, said) => void texts.push({ from: node, to, said });
     const members = () => [...hours.keys()];
     const notice = (text) => notices.push(text);
     nodes.set(node, { clock, comparison: new ClockComparison({ node, clock, members, say, notice }) });
     at(node, (comparison) => comparison.decide());
+    if (seemsAlone) clock.followOwnClock();
     for (const other of [...nodes.keys()].filter((each) => each !== node)) {
       at(node, (comparison) => comparison.opened(other));
       at(other, (comparison) => comparison.opened(node));
@@ -85,6 +86,14 @@ test.each([[[0, 0, 0]], [[0, 0]], [[0, 0, undefined]]])(
     }
   },
 );
+
+test("a founder that restarts with a wrong clock, and has not read its members yet, takes the time of another node", () => {
+  const hours = [0, 0];
+  const cluster = nodesWith(hours);
+  hours[0] = 1;
+  cluster.start(0, true);
+  expect(cluster.times()).toEqual([0, 0]);
+});
 
 test("clocks that jump together move the time without a warning", () => {
   const hours = [0, 0, 0];
