@@ -22,3 +22,7 @@ export class ThreadEnded extends Error {
 export class UnknownActor extends Data.TaggedError("UnknownActor")<{
   readonly message: string;
 }> {}
+
+// Effect's errors print only their fields. These print like any other, with message, stack and cause.
+for (const { prototype } of [ActorError, UnknownActor])
+  Object.defineProperty(prototype, Symbol.for("nodejs.util.inspect.custom"), { value: undefined, writable: true });

@@ -2,13 +2,13 @@
  * The errors with which the program ends: one line that says what failed, where, and what to do. The exit code is 1.
  */
 import type { StartError } from "@synod/cluster";
-import * as Data from "effect/Data";
+import { TaggedError } from "@synod/client/internal";
 import * as Effect from "effect/Effect";
 import * as Runtime from "effect/Runtime";
 import * as CliError from "effect/cli/CliError";
 import { showError } from "@synod/client/internal/prompt";
 
-export class ProgramError extends Data.TaggedError("ProgramError")<{
+export class ProgramError extends TaggedError("ProgramError")<{
   readonly message: string;
   readonly cause?: unknown;
 }> {
@@ -20,31 +20,31 @@ export class ProgramError extends Data.TaggedError("ProgramError")<{
 /**
  * Nobody reads stdout any more, for example because of `| head -1`. The program ends silently, as SIGPIPE would end it.
  */
-export class ReaderGone extends Data.TaggedError("ReaderGone") {
+export class ReaderGone extends TaggedError("ReaderGone") {
   override readonly [Runtime.errorExitCode] = 141;
   override readonly [Runtime.errorReported] = false;
 }
 
 /** A simulated run has broken a rule. The report is already printed. */
-export class RuleBroken extends Data.TaggedError("RuleBroken") {
+export class RuleBroken extends TaggedError("RuleBroken") {
   override readonly [Runtime.errorExitCode] = 1;
   override readonly [Runtime.errorReported] = false;
 }
 
 /** A command has failed. The reason is already printed. */
-export class Refused extends Data.TaggedError("Refused") {
+export class Refused extends TaggedError("Refused") {
   override readonly [Runtime.errorExitCode] = 1;
   override readonly [Runtime.errorReported] = false;
 }
 
 /** A command was stopped before its work was done. The result so far is already printed. */
-export class Unfinished extends Data.TaggedError("Unfinished") {
+export class Unfinished extends TaggedError("Unfinished") {
   override readonly [Runtime.errorExitCode] = 1;
   override readonly [Runtime.errorReported] = false;
 }
 
 /** A command of the system has ended with this exit code, which becomes the exit code of this program. */
-export class CommandFailed extends Data.TaggedError("CommandFailed")<{ readonly code: number }> {
+export class CommandFailed extends TaggedError("CommandFailed")<{ readonly code: number }> {
   override get [Runtime.errorExitCode](): number {
     return this.code;
   }

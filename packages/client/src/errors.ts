@@ -4,10 +4,10 @@
  */
 import type { ChangeRefusal } from "@synod/protocol/internal";
 import type { Refusal } from "@synod/machines";
-import * as Data from "effect/Data";
+import { TaggedError } from "./base/tagged-error.ts";
 
 /** Until the deadline, too few acceptors answered. */
-export class NoQuorum extends Data.TaggedError("NoQuorum")<{
+export class NoQuorum extends TaggedError("NoQuorum")<{
   /** The number of acceptors that answered. */
   readonly reachable: number;
   /** The number of acceptors in a quorum. */
@@ -21,7 +21,7 @@ export class NoQuorum extends Data.TaggedError("NoQuorum")<{
 }
 
 /** The deadline has passed without an answer, or an answer is not possible any more. */
-export class Timeout extends Data.TaggedError("Timeout")<{
+export class Timeout extends TaggedError("Timeout")<{
   /** How long it was tried, in milliseconds. */
   readonly afterMs: number;
   /** The cause and what to do, if they are known. */
@@ -37,7 +37,7 @@ export class Timeout extends Data.TaggedError("Timeout")<{
  * effect. If the leader refused it, it may still take effect: the network may deliver a second copy when the leader has
  * room again, and other commands of the same batch may have later deadlines.
  */
-export class Overloaded extends Data.TaggedError("Overloaded")<{
+export class Overloaded extends TaggedError("Overloaded")<{
   /** Describes the queue that is full. */
   readonly message: string;
   /** False when this client refused it at once. */
@@ -45,7 +45,7 @@ export class Overloaded extends Data.TaggedError("Overloaded")<{
 }> {}
 
 /** The caller's AbortSignal fired. */
-export class Cancelled extends Data.TaggedError("Cancelled")<{
+export class Cancelled extends TaggedError("Cancelled")<{
   readonly reason: unknown;
   /** False if the call has no lasting effect, for example because the signal had aborted before it. */
   readonly mayTakeEffect?: boolean;
@@ -56,7 +56,7 @@ export class Cancelled extends Data.TaggedError("Cancelled")<{
 }
 
 /** The replicas have forgotten this client's session, so they do not know whether the command has already run. */
-export class SessionExpired extends Data.TaggedError("SessionExpired") {
+export class SessionExpired extends TaggedError("SessionExpired") {
   override get message(): string {
     return "session expired: the replicas have forgotten this client, because the cluster was recovered, or too many others were more active (then close clients that you no longer need); this command may have taken effect, and later ones use a new session";
   }
@@ -66,7 +66,7 @@ export class SessionExpired extends Data.TaggedError("SessionExpired") {
  * Too many other transactions have ended since this one began, so its outcome is not known any more. It will not be
  * committed from now on. If the client had requested the commit before, the transaction may already be committed.
  */
-export class TransactionExpired extends Data.TaggedError("TransactionExpired")<{
+export class TransactionExpired extends TaggedError("TransactionExpired")<{
   readonly transaction: number;
 }> {
   override get message(): string {
@@ -78,7 +78,7 @@ export class TransactionExpired extends Data.TaggedError("TransactionExpired")<{
 }
 
 /** The command has no answer; `outcome` says whether it has run. */
-export class CommandRefused extends Data.TaggedError("CommandRefused")<{
+export class CommandRefused extends TaggedError("CommandRefused")<{
   readonly message: string;
   /**
    * `refused`: the state machine refused the command, and nothing has changed. `not-run`: the command has not run,
@@ -89,7 +89,7 @@ export class CommandRefused extends Data.TaggedError("CommandRefused")<{
 }> {}
 
 /** The command has run, but this client's codec cannot read the reply: another state machine sent it. */
-export class UnreadableReply extends Data.TaggedError("UnreadableReply")<{
+export class UnreadableReply extends TaggedError("UnreadableReply")<{
   readonly message: string;
   readonly cause: unknown;
 }> {}
@@ -98,7 +98,7 @@ export class UnreadableReply extends Data.TaggedError("UnreadableReply")<{
  * The state machine has failed on all replicas that answer. They run nothing until they are restarted. The command
  * may be in the log, and then takes effect when the replicas continue.
  */
-export class MachineHalted extends Data.TaggedError("MachineHalted")<{
+export class MachineHalted extends TaggedError("MachineHalted")<{
   /** Describes the failure, and what to do. */
   readonly reason: string;
 }> {
@@ -108,7 +108,7 @@ export class MachineHalted extends Data.TaggedError("MachineHalted")<{
 }
 
 /** The client lacks the permission for this call. Nothing was sent. */
-export class NotPermitted extends Data.TaggedError("NotPermitted")<{
+export class NotPermitted extends TaggedError("NotPermitted")<{
   /** The permission in the client's certificate or token. */
   readonly may: string;
 }> {
@@ -128,7 +128,7 @@ interface Missed {
  * The next messages are not stored any more: too many arrived while the member was down, or while this client did not
  * read.
  */
-export class MessagesMissed extends Data.TaggedError("MessagesMissed")<Missed> {
+export class MessagesMissed extends TaggedError("MessagesMissed")<Missed> {
   constructor(missed: Missed = {}) {
     super(missed);
   }
@@ -148,7 +148,7 @@ export class MessagesMissed extends Data.TaggedError("MessagesMissed")<Missed> {
  * A watch cannot continue from the given revision. The revision is too old, and replicas have forgotten the writes
  * after it. Or the store has not reached it, because it was restored from a backup or is another store.
  */
-export class ChangesMissed extends Data.TaggedError("ChangesMissed")<{
+export class ChangesMissed extends TaggedError("ChangesMissed")<{
   readonly from: number;
   /** The revision of the store, where that is lower. */
   readonly reached?: number;
@@ -167,7 +167,7 @@ export class ChangesMissed extends Data.TaggedError("ChangesMissed")<{
  * A client cannot learn whether its group has passed a barrier. Its key has expired, and either that part of the history is
  * compacted, or its session expired before its arrival was confirmed.
  */
-export class BarrierMissed extends Data.TaggedError("BarrierMissed")<{
+export class BarrierMissed extends TaggedError("BarrierMissed")<{
   readonly key: string;
 }> {
   override get message(): string {
@@ -176,7 +176,7 @@ export class BarrierMissed extends Data.TaggedError("BarrierMissed")<{
 }
 
 /** The lock may have another holder now: this client could not confirm it in time, or somebody has broken it. */
-export class LockLost extends Data.TaggedError("LockLost")<{
+export class LockLost extends TaggedError("LockLost")<{
   readonly key: string;
 }> {
   override get message(): string {
@@ -187,7 +187,7 @@ export class LockLost extends Data.TaggedError("LockLost")<{
 }
 
 /** A worker no longer has a job, and cannot complete it. Another attempt follows if the job has one left. */
-export class JobLost extends Data.TaggedError("JobLost")<{
+export class JobLost extends TaggedError("JobLost")<{
   readonly queue: string;
   readonly id: string;
   readonly reason: string;
@@ -198,7 +198,7 @@ export class JobLost extends Data.TaggedError("JobLost")<{
 }
 
 /** A value does not fit the schema of its collection. Nothing was written. */
-export class InvalidValue extends Data.TaggedError("InvalidValue")<{
+export class InvalidValue extends TaggedError("InvalidValue")<{
   /** The key in the store, with the prefix of the collection. */
   readonly key: string;
   /** True for a value that was read from the store, false for one that was to be written. */
@@ -219,12 +219,12 @@ export class InvalidValue extends Data.TaggedError("InvalidValue")<{
 }
 
 /** The client was asked for a service that the cluster's protocol does not have. */
-export class WrongService extends Data.TaggedError("WrongService")<{
+export class WrongService extends TaggedError("WrongService")<{
   readonly message: string;
 }> {}
 
 /** The client has been closed. */
-export class Closed extends Data.TaggedError("Closed") {
+export class Closed extends TaggedError("Closed") {
   override get message(): string {
     return "the client is closed";
   }
@@ -234,7 +234,7 @@ export class Closed extends Data.TaggedError("Closed") {
  * The change of members was refused. If an earlier attempt was under way when the leader was replaced, that attempt may
  * still succeed.
  */
-export class ChangeRefused extends Data.TaggedError("ChangeRefused")<{
+export class ChangeRefused extends TaggedError("ChangeRefused")<{
   /** The reason. */
   readonly reason: string;
   /** The leader's code for the reason; undefined if the change was refused before it got there. */

@@ -43,3 +43,4 @@ export { recordOf, type RecordClient } from "./remote/records.ts";
 export { Inspector } from "./inspection/inspector.ts";
 export { fromReadableJson, toReadableJson, type ReadableJson } from "./inspection/readable-json.ts";
 export { NameNotFound } from "./inspection/name-not-found.ts";
+export { TaggedError } from "./base/tagged-error.ts";

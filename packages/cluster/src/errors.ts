@@ -1,12 +1,12 @@
 /**
  * Errors of a cluster.
  */
-import * as Data from "effect/Data";
+import { TaggedError } from "@synod/client/internal";
 
 export { WrongService } from "@synod/client";
 
 /** An invalid option. The message names it and the expected value. */
-export class ConfigurationError extends Data.TaggedError("ConfigurationError")<{
+export class ConfigurationError extends TaggedError("ConfigurationError")<{
   readonly message: string;
   readonly cause?: unknown;
 }> {}

@@ -3,7 +3,7 @@ import { PartsReader, readSnapshotStart, replicaParts, restOf, SnapshotMismatch 
 import { restoredParts, KeyValueMachine, storeMachine } from "@synod/store/internal";
 import { ByteWriter, crc32c } from "@synod/wire";
 import { builtInMachines } from "./built-in.ts";
-import { writeValue } from "./data/value-bytes.ts";
+import { writeExact } from "./data/value-bytes.ts";
 import { Machine } from "./executor/machine.ts";
 import { readItems } from "./journal/items.ts";
 import type { Journals } from "./journal/journals.ts";
@@ -62,6 +62,6 @@ function holdsNothing(journals: Journals, name: string): boolean {
 
 function checksumOf(value: unknown): number {
   const bytes = new ByteWriter();
-  writeValue(bytes, value);
+  writeExact(bytes, value);
   return crc32c(bytes.view());
 }

@@ -3,7 +3,7 @@
  * data.
  */
 import { ByteReader, ByteWriter } from "@synod/wire";
-import { Change } from "./data/change.ts";
+import { ReplayedChange, type Change } from "./data/change.ts";
 import { applyWrites } from "./data/writes.ts";
 import { encodeAnswer, readSent } from "./json-text.ts";
 import {
@@ -32,7 +32,7 @@ export interface JsonMachineOptions<State, Command, Reply, Query, Answer> {
    */
   readonly version?: string;
   /**
-   * Creates the state before the first command. It may contain objects, arrays, maps, sets, dates, strings and numbers
+   * Creates the state before the first command. It may contain objects, arrays, maps, sets, dates, bytes, strings and numbers
    * of any kind, but no functions and no instances of your own classes.
    */
   readonly initial: () => State;
@@ -134,7 +134,7 @@ function onViewOrCopy<State, Result>(
   onCopy: (copy: State) => Result,
 ): Result {
   try {
-    return onView(new Change([root]));
+    return onView(new ReplayedChange([root]));
   } catch (failure) {
     const mayBeOfView = (error: unknown): boolean =>
       error instanceof TypeError || Object(error).name === "DataCloneError";

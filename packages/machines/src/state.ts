@@ -11,6 +11,9 @@
  */
 import { DecodeError } from "@synod/wire";
 import { messageOf } from "@synod/replica/internal";
+import { byteString } from "@synod/wire/internal";
+import { copyOfBytes, isBuffer } from "./data/buffers.ts";
+import { exactKindOf } from "./data/exact-data.ts";
 
 const format = "state/1";
 
@@ -55,33 +58,36 @@ function referToPrimitive(value: unknown, within: Found | undefined, key: unknow
 
 function encodeObject(found: Found, refer: (value: unknown, key: unknown) => unknown): readonly unknown[] {
   const { value, within, key } = found;
+  const kind = exactKindOf(value);
+  if (kind === "bytes") return [isBuffer(value) ? "buffer" : "bytes", byteString(value as Uint8Array)];
   const properties = propertiesOf(found);
   const entries = (): readonly unknown[] => properties.flatMap(([name, held]) => [name, refer(held, name)]);
-  // Only exact prototypes are accepted, because additions of a subclass would be lost.
-  switch (Object.getPrototypeOf(value)) {
-    case Object.prototype:
+  switch (kind) {
+    case "object":
       return ["object", ...entries()];
-    case null:
+    case "bare":
       return ["bare", ...entries()];
-    case Array.prototype: {
+    case "array": {
       const { length } = value as readonly unknown[];
       const isWhole = properties.length === length && (length === 0 || properties.at(-1)?.[0] === String(length - 1));
       return isWhole
         ? ["array", ...properties.map(([name, held]) => refer(held, name))]
         : ["sparse", length, ...entries()];
     }
-    case Map.prototype:
+    case "map":
       if (properties.length > 0) break;
       return [
         "map",
         ...[...(value as Map<unknown, unknown>)].flatMap(([name, held]) => [refer(name, name), refer(held, name)]),
       ];
-    case Set.prototype:
+    case "set":
       if (properties.length > 0) break;
       return ["set", ...Array.from(value as Set<unknown>, (held) => refer(held, held))];
-    case Date.prototype:
+    case "date":
       if (properties.length > 0) break;
       return ["date", (value as Date).getTime()];
+    case undefined:
+      break;
   }
   throw noData(`an object of its own kind (${String(value.constructor?.name)})`, within, key);
 }
@@ -156,13 +162,19 @@ function newObject([kind, first]: readonly unknown[]): object {
       return new Set();
     case "date":
       return new Date(typeof first === "number" ? first : NaN);
+    case "bytes":
+    case "buffer":
+      return copyOfBytes(
+        Uint8Array.from(String(first), (char) => char.charCodeAt(0)),
+        kind === "buffer",
+      );
     default:
       throw noState(`a kind of object, got ${JSON.stringify(kind)}`);
   }
 }
 
 function fill(object: object, [kind, ...parts]: readonly unknown[], valueOf: (reference: unknown) => unknown): void {
-  if (object instanceof Date) return;
+  if (object instanceof Date || object instanceof Uint8Array) return;
   if (object instanceof Set) for (const held of parts) object.add(valueOf(held));
   else if (object instanceof Map) for (const [name, held] of pairsOf(parts)) object.set(valueOf(name), valueOf(held));
   else if (Array.isArray(object) && kind === "array") for (const held of parts) object.push(valueOf(held));

@@ -294,7 +294,7 @@ test("any value comes back from its bytes, and any bytes give a value or an erro
   fc.assert(check, runs);
 });
 
-test("an array has undefined where its elements were removed or skipped, and cannot grow without limit", () => {
+test("an array has holes where its elements were removed or skipped, and cannot grow without limit", () => {
   const kept = [1, 2, 3];
   const { draft, commit } = begin(kept);
   const list = draft;
@@ -303,7 +303,7 @@ test("an array has undefined where its elements were removed or skipped, and can
   Reflect.deleteProperty(list, 0);
   expect(() => (list[5 + 2 ** 20] = 1)).toThrow(RangeError);
   commit();
-  expect(kept).toStrictEqual([undefined, 2, undefined, undefined]);
+  expect(kept).toStrictEqual(Object.assign([], { 1: 2, length: 4 }));
 });
 
 test("bytes change only with the commit, and a set can be cleared", () => {

@@ -129,7 +129,8 @@ test.each([
     check();
   }
   runUntil(() => items.includes("rebased"));
-  expect(items.slice(items.lastIndexOf("rebase")).join()).toMatch(/piece.*writes.*piece.*rebased/);
+  // A new executor may begin its base before the first command.
+  expect(items.slice(items.lastIndexOf("rebase") + 1).join()).toMatch(/piece.*writes.*piece.*rebased/);
   check();
 });
 

@@ -106,3 +106,8 @@ test.each([
   expect(() => decodeState(text)).toThrow(message);
   expect(() => decodeState(text)).toThrow(expect.objectContaining({ name: "DecodeError" }));
 });
+
+test("a state keeps its bytes, and a Buffer stays one", () => {
+  const state = [Buffer.of(0, 200), Uint8Array.of(255)];
+  expect(decodeState(encodeState(state))).toStrictEqual(state);
+});

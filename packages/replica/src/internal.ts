@@ -22,3 +22,4 @@ export { commandsOf, headersOf } from "./entries.ts";
 export { LogTail, recordsOf, type LogPoint, type LogRecords } from "./log-tail.ts";
 export { unnamedWrites, unnamedWritesOf } from "./touches.ts";
 export { ReplicaUnavailable } from "./replica-unavailable.ts";
+export { callLimit } from "./limit-error.ts";

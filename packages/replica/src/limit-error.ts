@@ -14,7 +14,7 @@ export class LimitError extends Error {
   /** The name of the limit in `limits` of @synod/protocol. */
   readonly limit: keyof typeof limited;
   readonly limitBytes: number;
-  /** The size that was refused. */
+  /** The size that was refused, or as much of it as was counted. */
   readonly sizeBytes: number;
 
   /** @param exact describes the value that was too large and its limit, if these are not the usual ones */
@@ -24,9 +24,12 @@ export class LimitError extends Error {
     {
       what = limited[limit],
       limitBytes = limits[limit],
-    }: { readonly what?: string; readonly limitBytes?: number } = {},
+      isPartial = false,
+    }: { readonly what?: string; readonly limitBytes?: number; readonly isPartial?: boolean } = {},
   ) {
-    super(`${what} of ${sizeBytes} bytes is over the limit of ${limitBytes} bytes (${limit})`);
+    super(
+      `${what} of ${isPartial ? "at least " : ""}${sizeBytes} bytes is over the limit of ${limitBytes} bytes (${limit})`,
+    );
     this.limit = limit;
     this.limitBytes = limitBytes;
     this.sizeBytes = sizeBytes;
@@ -38,3 +41,10 @@ export function tooLargeToStore(sizeBytes: number): LimitError {
   const limitBytes = sizeBytes > limits.largeStoredBytes ? limits.largeStoredBytes : limits.storedBytes;
   return new LimitError("storedBytes", sizeBytes, { limitBytes });
 }
+
+/** No cluster takes a larger call, so its encoding can stop here. The writer of a request checks the exact limit. */
+export const callLimit = {
+  maxBytes: limits.largeValueBytes,
+  refusal: (countedBytes: number): LimitError =>
+    new LimitError("valueBytes", countedBytes, { limitBytes: limits.largeValueBytes, isPartial: true }),
+} as const;

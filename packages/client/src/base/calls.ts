@@ -5,6 +5,7 @@
  *     call ──> queued ──> under way, repeated ──> answered, or failed
  */
 import { tickMilliseconds, type Address } from "@synod/protocol";
+import { promiseForCaller } from "./caller-stack.ts";
 import { onAbort } from "./abort-listeners.ts";
 import { admit, type CallOptions } from "./admission.ts";
 import { Cancelled, Closed, Timeout } from "../errors.ts";
@@ -79,7 +80,7 @@ export class Calls<Message, Asked, Answer> implements ClientRole<Message> {
 
   /** Resolves with the answer; rejects with a ClientError, with the error of `givenUp`, or with RangeError. */
   call(name: string, asked: Asked, options?: CallOptions): Promise<Answer> {
-    return new Promise((resolve, reject) => {
+    return promiseForCaller((resolve, reject) => {
       if (this.#closed) throw new Closed();
       const deadlineMs = admit(options, this.size);
       const since = this.#options.now();

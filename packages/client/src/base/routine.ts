@@ -4,6 +4,7 @@
  */
 
 /** Something that a routine waits for. */
+import { promiseForCaller } from "./caller-stack.ts";
 export class Wait {
   #isOver = false;
   readonly #waiting: (() => void)[] = [];
@@ -88,7 +89,7 @@ export function both<One, Other>(one: Routine<One>, other: Routine<Other>): Rout
 }
 
 export function promiseOf<Result>(routine: Routine<Result>): Promise<Result> {
-  return new Promise((resolve, reject) => run(routine, resolve, reject));
+  return promiseForCaller((resolve, reject) => run(routine, resolve, reject));
 }
 
 /** The next report; undefined when there are no more. */

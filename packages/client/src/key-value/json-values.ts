@@ -3,6 +3,8 @@
  * These functions are routines, so they wait only if the schema is asynchronous. A put then keeps its place among the
  * client's calls.
  */
+import { callLimit, exactKindOf } from "@synod/machines/internal";
+import { LimitError } from "@synod/machines";
 import type { StandardSchemaV1 } from "effect/StandardSchema";
 import { isDeepStrictEqual } from "node:util";
 import { resultOf, type Routine } from "../base/routine.ts";
@@ -49,8 +51,9 @@ export function* writeValue<Output>(
   for (const candidate of [result.value, input]) {
     let text: string | undefined;
     try {
-      text = JSON.stringify(candidate);
+      text = jsonOf(candidate);
     } catch (cause) {
+      if (cause instanceof LimitError) throw cause;
       issues = [{ path: [], message: String(cause) }];
     }
     if (text === undefined) continue;
@@ -64,6 +67,18 @@ export function* writeValue<Output>(
   }
   const message = "JSON cannot keep this value: use a schema that makes it from a string or a number";
   throw new InvalidValue({ key, isStored: false, issues: [{ path: [], message }, ...issues] });
+}
+
+const { rawJSON }: { rawJSON(text: string): unknown } = Object(JSON);
+
+/** Keeps -0, and stops when no store could take the text. @throws LimitError */
+function jsonOf(value: unknown): string | undefined {
+  let leastBytes = 0;
+  return JSON.stringify(value, (_key, part: unknown) => {
+    if (typeof part === "string" || Array.isArray(part)) leastBytes += part.length;
+    if (leastBytes > callLimit.maxBytes) throw callLimit.refusal(leastBytes);
+    return Object.is(part, -0) ? rawJSON("-0") : part;
+  });
 }
 
 function* validate<Output>(
@@ -97,9 +112,10 @@ function issuesOf({ issues }: StandardSchemaV1.FailureResult): Issues {
 function differenceOf(one: unknown, other: unknown): readonly string[] | undefined {
   if (one === other || isDeepStrictEqual(one, other)) return undefined;
   if (!hasOnlyFields(one) || !hasOnlyFields(other) || Array.isArray(one) !== Array.isArray(other)) return [];
-  for (const name of new Set([...Object.keys(one), ...Object.keys(other)])) {
+  if (exactKindOf(one) === undefined && Object.getPrototypeOf(one) !== Object.getPrototypeOf(other)) return [];
+  for (const name of new Set([...Reflect.ownKeys({ ...one }), ...Object.keys(other)])) {
     const path = differenceOf(Reflect.get(one, name), Reflect.get(other, name));
-    if (path !== undefined) return [name, ...path];
+    if (path !== undefined) return [String(name), ...path];
   }
   return undefined;
 }

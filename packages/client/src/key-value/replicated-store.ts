@@ -1,5 +1,6 @@
 /** The replicated store for code that encodes its own calls, and its implementation on sessions. */
 import type { ByteReader, ByteWriter } from "@synod/wire";
+import { promiseForCaller } from "../base/caller-stack.ts";
 import type { Signal } from "../base/abort-listeners.ts";
 import { lasting } from "../base/admission.ts";
 import type { Connection } from "../session/connection.ts";
@@ -53,7 +54,7 @@ export class SessionStore implements ReplicatedStore {
   }
 
   read<Answer>(encode: Encode, decode: Decode<Answer>, options: ReadOptions = {}): Promise<Answer> {
-    return new Promise((resolve, reject) => {
+    return promiseForCaller((resolve, reject) => {
       this.#require(options);
       const kept = options.deadlineMs === Infinity ? { ...options, ...lasting(undefined) } : options;
       const asking = options.consistency === "stale" ? { ...kept, staleMs: Infinity } : kept;
@@ -62,14 +63,14 @@ export class SessionStore implements ReplicatedStore {
   }
 
   commit<Answer>(encode: Encode, decode: Decode<Answer>, options: StoreCallOptions = {}): Promise<Answer> {
-    return new Promise((resolve, reject) => {
+    return promiseForCaller((resolve, reject) => {
       this.#require(options);
       this.#connection.session.submitCommand(encode, decode, resolve, reject, options);
     });
   }
 
   changes<Answer>(encode: Encode, decode: Decode<Answer>, options: WaitOptions<Answer>): Promise<Answer> {
-    return new Promise((resolve, reject) => {
+    return promiseForCaller((resolve, reject) => {
       this.#require(options);
       const asking = { ...options, ...lasting(undefined), isLongPoll: true };
       this.#connection.session.submitQuery(encode, decode, resolve, reject, asking);
@@ -77,7 +78,7 @@ export class SessionStore implements ReplicatedStore {
   }
 
   leases<Answer>(encode: Encode, decode: Decode<Answer>, options: StoreCallOptions = {}): Promise<Answer> {
-    return new Promise((resolve, reject) => {
+    return promiseForCaller((resolve, reject) => {
       this.#require(options);
       this.#ofLeases.requireLeases();
       this.#ofLeases.session.submitCommand(encode, decode, resolve, reject, options);

@@ -24,6 +24,7 @@ import {
 } from "@synod/machines/internal";
 import { encodePagedTransaction, readPagedReply } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
+import { promiseForCaller } from "../base/caller-stack.ts";
 import { lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
 import { requireKnown, signalOption, type Known } from "../base/known-options.ts";
@@ -125,7 +126,7 @@ export class StoreClient {
       return isWhole(paged) ? paged : readWhole(transaction, paged, this.#replyReads(options));
     };
     const encode = (writer: ByteWriter): void => encodePagedTransaction(writer, transaction);
-    return new Promise((resolve, reject) => {
+    return promiseForCaller((resolve, reject) => {
       if (mayWrite(transaction)) session.submitCommand(encode, decode, resolve, reject, options);
       else session.submitQuery(encode, decode, resolve, reject, options);
     });

@@ -7,7 +7,8 @@ import {
   readQueryReply,
   readyQuery,
 } from "@synod/machines/internal";
-import { copyOf, type MachineDefinition, type Outcome } from "@synod/machines/internal";
+import { callLimit, copyOf, type MachineDefinition, type Outcome } from "@synod/machines/internal";
+import { LimitError } from "@synod/machines";
 import { byteString, ByteReader, type ByteWriter } from "@synod/wire/internal";
 import { lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { queryOptions, rejectUnknown, requireKnown } from "../base/known-options.ts";
@@ -86,9 +87,9 @@ export class MachineCalls {
 /** The caller may change its input as soon as `subscribe` returns. */
 function copyOfInput(input: unknown): unknown {
   try {
-    return copyOf(input);
+    return copyOf(input, callLimit);
   } catch (failure) {
-    if (!(failure instanceof TypeError)) throw failure;
+    if (!(failure instanceof TypeError || failure instanceof LimitError)) throw failure;
     // The first answer rejects with this error.
     return input;
   }

@@ -1,14 +1,14 @@
-import * as Data from "effect/Data";
+import { TaggedError } from "../base/tagged-error.ts";
 
 /** No node can be reached, or all nodes refuse this client. Nothing was sent. */
-export class Unreachable extends Data.TaggedError("Unreachable")<{
+export class Unreachable extends TaggedError("Unreachable")<{
   /** The answer of each endpoint. */
   readonly message: string;
   readonly cause?: unknown;
 }> {}
 
 /** The node that was asked does not answer the question, or the client may not ask it. */
-export class NotAnswered extends Data.TaggedError("NotAnswered")<{
+export class NotAnswered extends TaggedError("NotAnswered")<{
   readonly message: string;
   readonly cause?: unknown;
 }> {}

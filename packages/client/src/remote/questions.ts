@@ -1,6 +1,7 @@
 /**
  * Questions to a single node, separate from the protocol, such as its status.
  */
+import { promiseForCaller } from "../base/caller-stack.ts";
 import { whenLate } from "../base/time.ts";
 import { Cancelled } from "../errors.ts";
 import { NotAnswered } from "./errors.ts";
@@ -36,7 +37,7 @@ export class Questions {
     const cancel = (): void => this.#end(id)?.reject(new Cancelled({ reason: signal?.reason }));
     signal?.addEventListener("abort", cancel, { once: true });
     try {
-      return await new Promise((resolve, reject) => {
+      return await promiseForCaller((resolve, reject) => {
         const why = `node ${node} has not answered within ${timeoutMs} ms`;
         const stopWaiting = whenLate(timeoutMs, () => this.#fail(id, why));
         this.#open.set(id, { node, resolve, reject, stopWaiting });

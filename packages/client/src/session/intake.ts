@@ -154,7 +154,7 @@ export class Batch implements ReplyVisitor {
 
   /** Fails the calls that were not run, because the replies to the others left no room for theirs. */
   failNotRun(): void {
-    this.failAll(new CommandRefused({ message: noRoom, outcome: "not-run" }));
+    this.failAll(() => new CommandRefused({ message: noRoom, outcome: "not-run" }));
   }
 
   /** Moves an unanswered call to another batch, which repeats it. */
@@ -208,8 +208,9 @@ export class Batch implements ReplyVisitor {
     }
   }
 
-  failAll(error: ClientError): void {
-    for (const index of this.#resolves.keys()) this.fail(index, error);
+  /** Each call gets an error of its own, for the stack of its caller. */
+  failAll(newError: () => ClientError): void {
+    for (const index of this.#resolves.keys()) if (this.isOpen(index)) this.fail(index, newError());
   }
 
   #settle(index: number): ((answer: never) => void) | undefined {
@@ -339,7 +340,7 @@ export class Intake {
 
   close(): void {
     this.#closed = true;
-    for (const batch of this.#batches) batch.failAll(new Closed());
+    for (const batch of this.#batches) batch.failAll(() => new Closed());
     this.#batches = [];
   }
 

@@ -20,6 +20,7 @@ import type { HostedActor } from "@synod/driver";
 import { addressRequest, numberRead, QueryWriter, ReplyReader, RequestWriter, type Reply } from "@synod/machines";
 import { encodeRead } from "@synod/machines/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
+import { promiseForCaller } from "../base/caller-stack.ts";
 import type { CallOptions, WithAnySignal } from "../base/admission.ts";
 import { Closed, SessionExpired } from "../errors.ts";
 import { Abandoned } from "./abandoned.ts";
@@ -106,7 +107,7 @@ export class Session implements HostedActor<ServiceMessage> {
     decode: (reader: ByteReader) => Answer,
     options?: CallOptions,
   ): Promise<Answer> {
-    return new Promise((resolve, reject) => void this.#commands.submit(encode, decode, resolve, reject, options));
+    return promiseForCaller((resolve, reject) => void this.#commands.submit(encode, decode, resolve, reject, options));
   }
 
   /** Sends a query, which does not write to the log. It is linearizable unless `staleMs` is set. */
@@ -115,7 +116,7 @@ export class Session implements HostedActor<ServiceMessage> {
     decode: (reader: ByteReader) => Answer,
     options?: Asking,
   ): Promise<Answer> {
-    return new Promise((resolve, reject) => this.#queries.submit(encode, decode, resolve, reject, options));
+    return promiseForCaller((resolve, reject) => this.#queries.submit(encode, decode, resolve, reject, options));
   }
 
   /**
@@ -197,7 +198,7 @@ export class Session implements HostedActor<ServiceMessage> {
     if (this.#session !== undefined) this.#end(this.#session.number, now);
     this.#commands.close();
     this.#queries.close();
-    for (const batch of [...requests.values(), ...reads.values()]) batch.failAll(new Closed());
+    for (const batch of [...requests.values(), ...reads.values()]) batch.failAll(() => new Closed());
     requests.clear();
     reads.clear();
     this.#abandoned.attempt = undefined;
@@ -454,7 +455,7 @@ export class Session implements HostedActor<ServiceMessage> {
     const lost = [...this.#sent.requests.values()];
     this.#sent.requests.clear();
     this.#session = undefined;
-    for (const batch of lost) batch.failAll(new SessionExpired());
+    for (const batch of lost) batch.failAll(() => new SessionExpired());
   }
 
   /** Another replica may continue. If none does, no caller needs to wait. */

@@ -2,6 +2,7 @@
 import { addressRequest, numberRead, QueryWriter, ReplyReader, RequestWriter } from "@synod/machines/internal";
 import { readQueryReply, type TestNode, type TestTurn } from "@synod/machines/internal";
 import { addressOf } from "@synod/protocol";
+import { promiseForCaller } from "../base/caller-stack.ts";
 import { Closed } from "../errors.ts";
 import { Intake, type Batch } from "../session/intake.ts";
 import type { Session } from "../session/session.ts";
@@ -35,10 +36,10 @@ export class TestSession {
   };
 
   readonly command: Session["command"] = (encode, decode, options) =>
-    new Promise((resolve, reject) => this.submitCommand(encode, decode, resolve, reject, options));
+    promiseForCaller((resolve, reject) => this.submitCommand(encode, decode, resolve, reject, options));
 
   readonly query: Session["query"] = (encode, decode, options) =>
-    new Promise((resolve, reject) => this.submitQuery(encode, decode, resolve, reject, options));
+    promiseForCaller((resolve, reject) => this.submitQuery(encode, decode, resolve, reject, options));
 
   stayAtLeader(): this {
     return this;
@@ -81,7 +82,7 @@ export class TestSession {
   close(): void {
     for (const intake of Object.values(this.#intakes)) intake.close();
     const open = [this.#requests, this.#reads, this.#polls].flatMap((batches) => batches.splice(0));
-    for (const batch of open) batch.failAll(new Closed());
+    for (const batch of open) batch.failAll(() => new Closed());
   }
 
   *#take(intake: Intake, nowMs: number): Generator<Batch, undefined> {

@@ -10,13 +10,19 @@ import type { Draft, Drafts } from "./drafts/draft.ts";
 import { EntriesDraft } from "./drafts/entries.ts";
 import { ObjectDraft } from "./drafts/object.ts";
 import { BytesDraft, DateDraft } from "./drafts/whole-values.ts";
+import { NotPlain } from "./exact-data.ts";
+import type { Holders } from "./holders.ts";
 import { Numbering } from "./numbering.ts";
 import type { Observations } from "./observations.ts";
 import { isObject, kindOf, type Kind } from "./plain-data.ts";
-import { RecordWriter } from "./record-writer.ts";
+import { pathOf, RecordWriter } from "./record-writer.ts";
+import { refusalOf, type Place } from "./refusal.ts";
 
 export class Change implements Drafts {
   readonly observations: Observations | undefined;
+  readonly isExact: boolean = true;
+  /** After `write`: the places that objects of the state gain or lose, unless they lose all. */
+  placeChanges: ReadonlyMap<object, number> | undefined;
   readonly #roots: readonly object[];
   /** The objects of the state that the call has seen, and their drafts in the same order. */
   readonly #seen = new Numbering();
@@ -45,17 +51,22 @@ export class Change implements Drafts {
    *
    * @throws TypeError if a new value is not plain data; nothing is appended then
    */
-  write(writer: ByteWriter): number {
+  write(writer: ByteWriter, holders?: Holders): number {
     this.requireOpen();
     this.close();
     const start = writer.length;
     const record = new RecordWriter(writer, this);
     try {
       for (const draft of this.#drafts) draft.write(record);
-      return record.end();
+      const growthBytes = record.end(holders);
+      this.placeChanges = record.placeChanges;
+      return growthBytes;
     } catch (failure) {
       writer.truncate(start);
-      throw failure;
+      if (!(failure instanceof NotPlain)) throw failure;
+      const draft = isObject(failure.value) ? this.draftOf(failure.value) : undefined;
+      const places: readonly Place[] = draft === undefined ? record.places : [[pathOf(draft), draft.view]];
+      throw refusalOf(failure, places, (object) => this.draftOf(object) === undefined);
     }
   }
 
@@ -86,6 +97,11 @@ export class Change implements Drafts {
       byView.set(draft.view, draft);
     return byView.get(view);
   }
+}
+
+/** For calls that every replica runs, and must run as earlier releases did. */
+export class ReplayedChange extends Change {
+  override readonly isExact: boolean = false;
 }
 
 /** Each class gets only objects of its kind. */

@@ -9,37 +9,70 @@
  */
 import { shortLength, writeText } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
+import { copyOfBytes, isBuffer } from "./buffers.ts";
+import { exactItemsOf, NotPlain, requireKind, requireNothingLost } from "./exact-data.ts";
 import { ownBytes } from "./memory.ts";
 import { Numbering } from "./numbering.ts";
-import { fill, isObject, itemsOf, kindOf, kinds, newContainer, requirePlain, type Kind } from "./plain-data.ts";
+import { fill, hole, isObject, itemsOf, kindOf, kinds, newContainer, requirePlain, type Kind } from "./plain-data.ts";
 import { readText } from "./repeated-texts.ts";
 
 /** The tags below these are the kinds of objects. Those from 32 on belong to records. */
-const tag = { earlier: 8, whole: 9, number: 10, text: 11, illFormedText: 12, bigint: 13, firstConstant: 16 } as const;
+const tag = {
+  buffer: 7,
+  earlier: 8,
+  whole: 9,
+  number: 10,
+  text: 11,
+  illFormedText: 12,
+  bigint: 13,
+  hole: 14,
+  firstConstant: 16,
+} as const;
 const constants = [undefined, null, false, true, NaN];
 
+/**
+ * What a writer does with the objects that it gets.
+ *
+ * - `checked`: they come from the user's code, so it refuses what would come back as something else.
+ * - `stored`: they are a state, which has only what was accepted.
+ * - `replayed`: every replica writes them, also from earlier logs, so this never changes. It fills holes and drops further properties.
+ */
+export type Source = "checked" | "stored" | "replayed";
+
 export class ItemWriter {
+  /** Called for each further place of an object. */
+  onShared: ((object: object) => void) | undefined;
+  readonly #source: Source;
   /** The estimated memory of the objects that were written so far. */
   sizeBytes = 0;
   readonly #found = new Numbering();
   /** The contents of the objects below this number were read. */
   #read = 0;
 
+  constructor(source: Source) {
+    this.#source = source;
+  }
+
   /** @throws TypeError if the value is not plain data */
   item(writer: ByteWriter, value: unknown): void {
     if (isObject(value)) this.object(writer, value);
+    else if (value === hole) writer.u8(tag.hole);
+    else if (this.#source === "checked" && (typeof value === "function" || typeof value === "symbol"))
+      throw new NotPlain(`a ${typeof value}`, value);
     else writePrimitive(writer, value);
   }
 
   protected object(writer: ByteWriter, object: object): void {
     const number = this.#found.find(object);
     if (number >= 0) {
+      this.onShared?.(object);
       writer.u8(tag.earlier);
       return writer.u32(number);
     }
-    const kind = kindOf(object);
+    const kind = this.#kindOf(object);
+    this.admit(object, kind);
     this.#found.add(object);
-    writer.u8(kinds.indexOf(kind));
+    writer.u8(kind === "bytes" && this.isBuffer(object) ? tag.buffer : kinds.indexOf(kind));
     if (kind !== "date" && kind !== "bytes") return;
     const [content] = this.#counted(object, kind);
     if (content instanceof Uint8Array) writer.bytes(content);
@@ -51,7 +84,7 @@ export class ItemWriter {
     const { objects } = this.#found;
     while (this.#read < objects.length) {
       const object = objects[this.#read++] as object;
-      const kind = kindOf(object);
+      const kind = this.#kindOf(object);
       if (kind === "date" || kind === "bytes") continue;
       const items = this.#counted(object, kind);
       writer.u32(items.length);
@@ -67,7 +100,20 @@ export class ItemWriter {
   }
 
   protected itemsOf(object: object, kind: Kind): readonly unknown[] {
-    return itemsOf(object, kind);
+    return this.#source === "replayed" ? itemsOf(object, kind) : exactItemsOf(object, kind);
+  }
+
+  /** Called for a new object, before its contents are read. */
+  protected admit(object: object, kind: Kind): void {
+    if (this.#source === "checked") requireNothingLost(object, kind);
+  }
+
+  protected isBuffer(bytes: object): boolean {
+    return isBuffer(bytes);
+  }
+
+  #kindOf(object: object): Kind {
+    return this.#source === "checked" ? requireKind(object) : kindOf(object);
   }
 
   #counted(object: object, kind: Kind): readonly unknown[] {
@@ -103,6 +149,8 @@ export function writePrimitive(writer: ByteWriter, value: unknown): void {
 }
 
 export class ItemReader {
+  /** Called for each further place of a new object. */
+  onShared: ((object: object) => void) | undefined;
   protected readonly reader: ByteReader;
   readonly #more: (() => Uint8Array) | undefined;
   readonly #objects: object[] = [];
@@ -122,21 +170,34 @@ export class ItemReader {
   fillContainers(): void {
     if (this.#containers.length === 0) return;
     const next = (): unknown => this.item();
+    const nextElement = (): unknown => (this.#takesHole() ? hole : this.item());
     // The loop also fills containers that are found while it runs.
-    for (const container of this.#containers) fill(container, this.#onward().u32("count"), next);
+    for (const container of this.#containers)
+      fill(container, this.#onward().u32("count"), Array.isArray(container) ? nextElement : next);
   }
 
   protected itemWith(found: number): unknown {
     const { reader } = this;
     if (found > tag.earlier) return readPrimitive(reader, found);
-    if (found === tag.earlier) return this.#objects[reader.u32("object")] ?? invalid(reader, "an earlier object");
-    const kind = kinds[found] ?? invalid(reader, "a tag");
+    if (found === tag.earlier) {
+      const earlier = this.#objects[reader.u32("object")] ?? invalid(reader, "an earlier object");
+      this.onShared?.(earlier);
+      return earlier;
+    }
+    const kind = found === tag.buffer ? "bytes" : (kinds[found] ?? invalid(reader, "a tag"));
     let object: object;
     if (kind === "date") object = new Date(Number(readPrimitive(reader, reader.u8("tag"))));
-    else if (kind === "bytes") object = new Uint8Array(reader.bytes("bytes"));
+    else if (kind === "bytes") object = copyOfBytes(reader.bytes("bytes"), found === tag.buffer);
     else this.#containers.push((object = newContainer(kind)));
     this.#objects.push(object);
     return object;
+  }
+
+  #takesHole(): boolean {
+    const reader = this.#onward();
+    const isHole = reader.source[reader.offset] === tag.hole;
+    if (isHole) reader.skip(1, "tag");
+    return isHole;
   }
 
   #onward(): ByteReader {

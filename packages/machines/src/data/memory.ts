@@ -1,4 +1,5 @@
 /** Estimates the memory that plain data takes in V8's heap on a 64-bit machine. The quota relies on it. */
+import type { Holders } from "./holders.ts";
 import { isObject, kindOf, type Kind } from "./plain-data.ts";
 
 const emptyBytes: Readonly<Record<Kind, number>> = {
@@ -49,27 +50,65 @@ export function ownBytes(kind: Kind, items: readonly unknown[]): number {
 export const sampledEntries = 64;
 const maxWalkedObjects = 500;
 
+/** An object loses so many places. As a sample, it stands for `weight` objects. */
+export interface Loss {
+  readonly weight: number;
+  places: number;
+  /** Set when the walk has read the object. */
+  read?: { readonly sizeBytes: number; readonly items: readonly unknown[] };
+}
+
 /**
- * The memory of objects that lose their place, and of what they contain. An object that is also in another place of
- * the state counts too, because only a walk through the whole state could tell.
+ * The memory of objects that lose their last place, and of what only they contain. It first takes all as freed, and then restores those
+ * that still have a place. So objects that refer to each other are freed, too.
  *
- * @param dropped for how many objects each one stands; the walk adds to it
- * @param kept the objects that get a new place
+ * @param dropped the walk adds to it
+ * @param changes the places that objects gain; those that they lose are subtracted, unless they are freed
  */
-export function freedBytes(dropped: Map<object, number>, kept: ReadonlySet<object> | undefined): number {
+export function freedBytes(
+  dropped: Map<object, Loss>,
+  changes: Map<object, number>,
+  holders: Holders | undefined,
+): number {
+  walk(dropped, changes);
+  const kept = new Set<object>();
+  for (const [object, { places }] of dropped)
+    if (changes.has(object) || places <= (holders?.furtherOf(object) ?? 0)) kept.add(object);
+  for (const object of kept) {
+    for (const item of dropped.get(object)?.read?.items ?? []) {
+      if (!isObject(item)) continue;
+      kept.add(item);
+      const loss = dropped.get(item);
+      if (loss !== undefined) loss.places -= 1;
+    }
+  }
+  let sizeBytes = 0;
+  for (const [object, { places, read }] of dropped) {
+    if (!kept.has(object)) sizeBytes += read?.sizeBytes ?? 0;
+    else if (places > 0) changes.set(object, (changes.get(object) ?? 0) - places);
+  }
+  return sizeBytes;
+}
+
+/** Reads the dropped objects, and drops what they contain. It passes over those that get a new place. */
+function walk(dropped: Map<object, Loss>, stored: ReadonlyMap<object, number>): void {
   // The walk may take as long as the command did.
-  let left = maxWalkedObjects + 4 * (dropped.size + (kept?.size ?? 0));
-  let [sizeBytes, extraEntries] = [0, kept?.size ?? 0];
-  for (const [object, weight] of dropped) {
-    if (kept?.has(object) === true) continue;
+  let left = maxWalkedObjects + 4 * (dropped.size + stored.size);
+  let extraEntries = stored.size;
+  for (const [object, loss] of dropped) {
+    if (stored.has(object)) continue;
     if (left-- === 0) break;
     const kind = kindOf(object);
     const { items, scale } = sampleOf(object, kind, sampledEntries + extraEntries);
     if (scale > 1) extraEntries = 0;
-    sizeBytes += weight * (scale * ownBytes(kind, items) - (scale - 1) * emptyBytes[kind]);
-    for (const item of items) if (isObject(item) && !dropped.has(item)) dropped.set(item, weight * scale);
+    loss.read = { items, sizeBytes: loss.weight * (scale * ownBytes(kind, items) - (scale - 1) * emptyBytes[kind]) };
+    for (const item of items) {
+      if (!isObject(item)) continue;
+      const known = dropped.get(item);
+      if (known === undefined) dropped.set(item, { weight: loss.weight * scale, places: 1 });
+      else known.places += 1;
+    }
   }
-  return sizeBytes;
 }
 
 /** The items of the first entries, and how many times more there are. */

@@ -2,7 +2,8 @@
  * What a query has read of the state. While all of that is as it was, its answer is too. To check that takes a small part of the
  * time of the query, which matters because each change of a machine concerns few of its subscriptions.
  */
-import { itemsOf, kindOf } from "./plain-data.ts";
+import { exactItemsOf } from "./exact-data.ts";
+import { kindOf } from "./plain-data.ts";
 
 /** A query that has read more is not worth the memory. It runs again after each change. */
 const maxItems = 256;
@@ -66,5 +67,5 @@ function countOf(original: object): number {
 }
 
 function contentsOf(original: object): readonly unknown[] {
-  return original instanceof Uint8Array ? [...original] : itemsOf(original, kindOf(original));
+  return original instanceof Uint8Array ? [...original] : exactItemsOf(original, kindOf(original));
 }

@@ -4,11 +4,18 @@
 export const kinds = ["object", "bare", "array", "map", "set", "date", "bytes"] as const;
 export type Kind = (typeof kinds)[number];
 
+/** Among the items of an array, it stands for a missing element. */
+export const hole = Symbol("hole");
+
 export function isObject(value: unknown): value is object {
   return typeof value === "object" && value !== null;
 }
 
-/** @throws TypeError for an instance of a class, because it would come back from a snapshot without its methods */
+/**
+ * For objects of a state. Earlier logs depend on what it accepts, and on its messages; new values need `requireKind`.
+ *
+ * @throws TypeError for an instance of a class
+ */
 export function kindOf(value: object): Kind {
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype === Object.prototype) return "object";
@@ -55,10 +62,15 @@ export function newContainer(kind: ContainerKind): object {
 
 /** Adds `count` items, in the order of `itemsOf`, to a new container. */
 export function fill(container: object, count: number, next: () => unknown): void {
-  if (Array.isArray(container)) for (let left = count; left > 0; left--) container.push(next());
+  if (Array.isArray(container)) for (let left = count; left > 0; left--) append(container, next());
   else if (container instanceof Set) for (let left = count; left > 0; left--) container.add(next());
   else if (container instanceof Map) for (let left = count; left > 0; left -= 2) container.set(next(), next());
   else for (let left = count; left > 0; left -= 2) setProperty(container, String(next()), next());
+}
+
+function append(array: unknown[], item: unknown): void {
+  if (item === hole) array.length += 1;
+  else array.push(item);
 }
 
 export function setProperty(object: object, key: string, value: unknown): void {

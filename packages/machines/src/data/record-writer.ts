@@ -1,9 +1,11 @@
 /** Writes the edits of drafts as a record (see `writes.ts`), and estimates by how much they grow the state. */
 import type { ByteWriter } from "@synod/wire";
 import { asMember, type Draft, type Drafts, type Edits } from "./drafts/draft.ts";
+import type { Holders } from "./holders.ts";
 import { ItemWriter } from "./items.ts";
-import { freedBytes, primitiveBytes } from "./memory.ts";
+import { freedBytes, primitiveBytes, type Loss } from "./memory.ts";
 import { isObject } from "./plain-data.ts";
+import { stepOf, type Place } from "./refusal.ts";
 import { edit, oldTag } from "./writes.ts";
 
 export class RecordWriter extends ItemWriter implements Edits {
@@ -11,13 +13,17 @@ export class RecordWriter extends ItemWriter implements Edits {
   readonly #drafts: Drafts;
   #numbered = 0;
   /** The objects of the state that the edits take out of a place, and those that they put into one. */
-  #dropped: Map<object, number> | undefined;
-  #stored: Set<object> | undefined;
+  #dropped: Map<object, Loss> | undefined;
+  placeChanges: Map<object, number> | undefined;
+  /** The last edit, and those with an operand that may be refused. */
+  #target: Draft | undefined;
+  #key: unknown;
+  #suspects: { readonly target: Draft | undefined; readonly key: unknown; readonly value: unknown }[] | undefined;
   /** The keys of sets and maps as far as they were read, so that many positions take one pass. */
   #positions: Map<Draft, { readonly read: Map<unknown, number>; readonly later: Iterator<unknown> }> | undefined;
 
   constructor(writer: ByteWriter, drafts: Drafts) {
-    super();
+    super(drafts.isExact ? "checked" : "replayed");
     this.#writer = writer;
     this.#drafts = drafts;
   }
@@ -25,14 +31,24 @@ export class RecordWriter extends ItemWriter implements Edits {
   edit(kind: number, target: Draft, operand: unknown): void {
     this.#writer.u8(kind);
     this.#old(target);
+    this.#target = target;
+    this.#key = undefined;
     // To name the key that is deleted does not store it.
     const named = kind === edit.delete && isObject(operand) ? this.#drafts.draftOf(operand) : undefined;
     if (named === undefined) this.operand(operand);
     else this.#old(named);
+    this.#key = operand;
   }
 
   operand(value: unknown): void {
+    if (isObject(value) || typeof value === "function" || typeof value === "symbol")
+      (this.#suspects ??= []).push({ target: this.#target, key: this.#key, value });
     this.item(this.#writer, value);
+  }
+
+  /** The new values so far. */
+  get places(): readonly Place[] {
+    return (this.#suspects ?? []).map(({ target, key, value }) => [pathOf(target) + stepOf(key), value]);
   }
 
   grow(sizeBytes: number): void {
@@ -40,24 +56,28 @@ export class RecordWriter extends ItemWriter implements Edits {
   }
 
   drop(original: unknown, weight = 1): void {
-    if (isObject(original)) (this.#dropped ??= new Map()).set(original, weight);
-    else this.sizeBytes -= weight * primitiveBytes(original);
+    if (!isObject(original)) return void (this.sizeBytes -= weight * primitiveBytes(original));
+    const dropped = (this.#dropped ??= new Map());
+    dropped.set(original, { weight, places: (dropped.get(original)?.places ?? 0) + 1 });
   }
 
   /** Completes the record, if it has an edit. Returns the growth in bytes. */
-  end(): number {
+  end(holders: Holders | undefined): number {
     if (this.#numbered === 0) return 0;
     const writer = this.#writer;
     writer.u8(edit.end);
     for (let items = this.beginContainer(writer); items !== undefined; items = this.beginContainer(writer))
       for (const item of items) this.item(writer, item);
-    return Math.round(this.sizeBytes - (this.#dropped === undefined ? 0 : freedBytes(this.#dropped, this.#stored)));
+    if (this.#dropped !== undefined)
+      this.sizeBytes -= freedBytes(this.#dropped, (this.placeChanges ??= new Map()), holders);
+    return Math.round(this.sizeBytes);
   }
 
   protected override object(writer: ByteWriter, object: object): void {
     const draft = this.#drafts.draftOf(object);
     if (draft === undefined) return super.object(writer, object);
-    (this.#stored ??= new Set()).add(draft.original);
+    const changes = (this.placeChanges ??= new Map());
+    changes.set(draft.original, (changes.get(draft.original) ?? 0) + 1);
     this.#old(draft);
   }
 
@@ -115,4 +135,10 @@ export class RecordWriter extends ItemWriter implements Edits {
     for (; rest >= 0x80; rest >>>= 7) this.#writer.u8(0x80 | (rest & 0x7f));
     this.#writer.u8(rest);
   }
+}
+
+export function pathOf(draft: Draft | undefined): string {
+  let path = "";
+  for (let each = draft; each?.parent !== undefined; each = each.parent) path = stepOf(each.key) + path;
+  return `state${path}`;
 }

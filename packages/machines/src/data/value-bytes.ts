@@ -4,12 +4,43 @@
  *     value     item | contents      (see `items.ts`)
  */
 import { ByteReader, ByteWriter } from "@synod/wire";
-import { ItemReader, ItemWriter, writePrimitive } from "./items.ts";
-import { isObject, itemsOf, kindOf, type Kind } from "./plain-data.ts";
+import { NotPlain } from "./exact-data.ts";
+import { ItemReader, ItemWriter, writePrimitive, type Source } from "./items.ts";
+import { isObject, kindOf, type Kind } from "./plain-data.ts";
+import { refusalOf, type Place } from "./refusal.ts";
 
-/** @throws TypeError if the value is not plain data */
+export interface SizeLimit {
+  readonly maxBytes: number;
+  readonly refusal: (countedBytes: number) => Error;
+}
+
+export const noLimit: SizeLimit = { maxBytes: Infinity, refusal: () => new RangeError("the value is too large") };
+
+/**
+ * Writes a value of the user's code, so that it comes back as what it is. Returns an estimate of its memory.
+ *
+ * @param places where the path in an error begins
+ * @throws TypeError, with the path, if the value is not plain data; the refusal of the limit, as soon as that is exceeded
+ */
+export function writeExact(
+  writer: ByteWriter,
+  value: unknown,
+  limit: SizeLimit = noLimit,
+  places?: readonly Place[],
+): number {
+  const exact = new ExactWriter(value, writer, limit);
+  try {
+    exact.write(writer, Infinity);
+  } catch (failure) {
+    throw failure instanceof NotPlain ? refusalOf(failure, places ?? [["value", value]]) : failure;
+  }
+  exact.requireRoom(0);
+  return exact.sizeBytes;
+}
+
+/** For records and earlier logs, whose bytes must never change: a Buffer becomes a Uint8Array. @throws TypeError if it is not plain data */
 export function writeValue(writer: ByteWriter, value: unknown): void {
-  if (isObject(value)) new ValueWriter(value).write(writer, Infinity);
+  if (isObject(value)) new ReplayedWriter(value, "replayed").write(writer, Infinity);
   else writePrimitive(writer, value);
 }
 
@@ -19,8 +50,8 @@ export class ValueWriter extends ItemWriter {
   #written = 0;
   #preserved: Map<object, readonly unknown[]> | undefined;
 
-  constructor(value: unknown) {
-    super();
+  constructor(value: unknown, source: Source = "stored") {
+    super(source);
     this.#items = [value];
   }
 
@@ -28,7 +59,7 @@ export class ValueWriter extends ItemWriter {
   preserve(object: object): void {
     if (this.hasRead(object)) return;
     this.#preserved ??= new Map();
-    if (!this.#preserved.has(object)) this.#preserved.set(object, itemsOf(object, kindOf(object)));
+    if (!this.#preserved.has(object)) this.#preserved.set(object, super.itemsOf(object, kindOf(object)));
   }
 
   /** Writes whole items until the writer has `sizeBytes` bytes. Returns whether the value is complete. */
@@ -47,16 +78,59 @@ export class ValueWriter extends ItemWriter {
   }
 
   protected override itemsOf(object: object, kind: Kind): readonly unknown[] {
-    return this.#preserved?.get(object) ?? itemsOf(object, kind);
+    return this.#preserved?.get(object) ?? super.itemsOf(object, kind);
+  }
+}
+
+class ReplayedWriter extends ValueWriter {
+  protected override isBuffer(): boolean {
+    return false;
+  }
+}
+
+class ExactWriter extends ValueWriter {
+  readonly #writer: ByteWriter;
+  readonly #limit: SizeLimit;
+  readonly #start: number;
+  /** The elements and entries of all objects so far. Each takes at least a byte. */
+  #entries = 0;
+
+  constructor(value: unknown, writer: ByteWriter, limit: SizeLimit) {
+    super(value, "checked");
+    this.#writer = writer;
+    this.#limit = limit;
+    this.#start = writer.length;
+  }
+
+  override item(writer: ByteWriter, value: unknown): void {
+    this.requireRoom(typeof value === "string" ? value.length : 0);
+    super.item(writer, value);
+  }
+
+  requireRoom(sizeBytes: number): void {
+    this.#require(this.#writer.length - this.#start + sizeBytes);
+  }
+
+  protected override admit(object: object, kind: Kind): void {
+    if (kind === "array" || kind === "bytes") this.#entries += (object as ArrayLike<unknown>).length;
+    else if (kind === "map" || kind === "set") this.#entries += (object as ReadonlySet<unknown>).size;
+    this.#require(this.#entries);
+    super.admit(object, kind);
+  }
+
+  #require(sizeBytes: number): void {
+    if (sizeBytes > this.#limit.maxBytes) throw this.#limit.refusal(sizeBytes);
   }
 }
 
 /**
  * @param more returns the next piece of a `ValueWriter`, when the reader has no bytes left
+ * @param onShared called for each further place of an object
  * @throws DecodeError
  */
-export function readValue(reader: ByteReader, more?: () => Uint8Array): unknown {
+export function readValue(reader: ByteReader, more?: () => Uint8Array, onShared?: (object: object) => void): unknown {
   const items = new ItemReader(reader, more);
+  items.onShared = onShared;
   const value = items.item();
   items.fillContainers();
   return value;
@@ -83,6 +157,6 @@ export function throughBytes<Result>(
 }
 
 /** @throws TypeError if it is not plain data */
-export function copyOf(value: unknown): unknown {
-  return throughBytes((writer) => writeValue(writer, value), readValue);
+export function copyOf(value: unknown, limit?: SizeLimit): unknown {
+  return throughBytes((writer) => writeExact(writer, value, limit), readValue);
 }

@@ -5,7 +5,7 @@
  *     record    edit... | 0 | contents of the new containers         (see `items.ts`)
  *     edit      1 set       | target | key | value     a property, an element, or an entry of a map
  *               2 add       | target | value           to a set, or at the end of an array
- *               3 delete    | target | key             from an object, map or set
+ *               3 delete    | target | key             from an object, map or set; in an array it leaves a hole
  *               4 truncate  | target | length          an array; with 0 also a map or set
  *               5 shift     | target | count           removes the first elements of an array
  *               6 overwrite | target | offset | bytes  a part of a Uint8Array
@@ -33,10 +33,17 @@ export const oldTag = { number: 32, root: 33, key: 34, position: 35 } as const;
  * Reads one record, and makes its edits. The roots may be the views of a `Change`.
  *
  * @param willChange called before an object of the state changes
+ * @param onShared called for each further place of a new object
  * @throws DecodeError if the record is damaged, or belongs to another state
  */
-export function applyWrites(roots: readonly object[], reader: ByteReader, willChange?: (object: object) => void): void {
+export function applyWrites(
+  roots: readonly object[],
+  reader: ByteReader,
+  willChange?: (object: object) => void,
+  onShared?: (object: object) => void,
+): void {
   const items = new RecordReader(reader, roots);
+  items.onShared = onShared;
   const edits: unknown[] = [];
   for (let kind = reader.u8("edit"); kind !== edit.end; kind = reader.u8("edit")) {
     const hasTwoOperands = kind === edit.set || kind === edit.overwrite;
@@ -59,6 +66,7 @@ function applyEdit(kind: unknown, target: object, first: unknown, second: unknow
     else if (!isIndex(first, target.length)) return false;
     else if (kind === edit.set) target[first] = second;
     else if (kind === edit.truncate) target.length = first;
+    else if (kind === edit.delete) Reflect.deleteProperty(target, first);
     else if (kind === edit.shift) target.splice(0, first);
     else return false;
   } else if (target instanceof Map || target instanceof Set) {

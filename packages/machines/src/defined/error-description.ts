@@ -1,7 +1,8 @@
 /** Turns what a command, query or step has thrown into plain data of a bounded size, and back. */
 import { messageOf } from "@synod/replica/internal";
-import { isObject, kindOf, setProperty } from "../data/plain-data.ts";
-import { readValue, throughBytes, writeValue } from "../data/value-bytes.ts";
+import { exactKindOf } from "../data/exact-data.ts";
+import { isObject, setProperty } from "../data/plain-data.ts";
+import { readValue, throughBytes, writeExact } from "../data/value-bytes.ts";
 import type { ErrorClasses } from "./definition.ts";
 import { alwaysKnown, refusals } from "./errors.ts";
 import { ifReadable, isError } from "./thrown.ts";
@@ -136,13 +137,11 @@ class Describer {
 
   /** Undefined if it cannot be stored. It is a copy, because a getter may give something else the next time. */
   #copy(value: unknown): { readonly sizeBytes: number; readonly value: unknown } | undefined {
+    const limit = { maxBytes: this.#maxBytes, refusal: () => new RangeError("a part of the error is too large") };
     return ifReadable(() =>
       throughBytes(
-        (writer) => writeValue(writer, value),
-        (reader) => {
-          const sizeBytes = reader.remaining;
-          return sizeBytes > this.#maxBytes ? undefined : { sizeBytes, value: readValue(reader) };
-        },
+        (writer) => writeExact(writer, value, limit),
+        (reader) => ({ sizeBytes: reader.remaining, value: readValue(reader) }),
       ),
     );
   }
@@ -150,7 +149,7 @@ class Describer {
 
 /** Arrays, maps, sets, dates and bytes have their contents elsewhere than in properties. */
 function isWhole(thrown: object): boolean {
-  const kind = ifReadable(() => kindOf(thrown));
+  const kind = ifReadable(() => exactKindOf(thrown));
   return kind !== undefined && kind !== "object" && kind !== "bare";
 }
 

@@ -9,9 +9,9 @@
  *     reply to a query                the id of the answer integer | the outcome, unless the caller knows it
  *     outcome                         0 u8 | the answer; or 1 u8 | the error
  */
-import { hasCallOfKind, isOfClient, utf8Bytes, utf8Text } from "@synod/replica/internal";
+import { callLimit, hasCallOfKind, isOfClient, utf8Bytes, utf8Text } from "@synod/replica/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import { readValue, writeValue } from "../data/value-bytes.ts";
+import { readValue, writeExact } from "../data/value-bytes.ts";
 import type { ErrorClasses } from "../defined/definition.ts";
 import { errorFrom } from "../defined/error-description.ts";
 
@@ -38,7 +38,7 @@ export interface MachineCall extends CallName {
   readonly input: unknown;
 }
 
-/** @throws TypeError if the input is not plain data */
+/** @throws TypeError if the input is not plain data; LimitError if it is too large */
 export function encodeCommand(command: ByteWriter, call: MachineCall): void {
   command.u8(machineCallKind.command);
   writeCall(command, call);
@@ -60,7 +60,7 @@ function writeCall(writer: ByteWriter, { machine, version, name, input }: Machin
   writer.text(machine);
   writer.u32(version);
   writer.text(utf8Bytes(name));
-  writeValue(writer, input);
+  writeExact(writer, input, callLimit);
 }
 
 /** Reads up to the input. @throws DecodeError */

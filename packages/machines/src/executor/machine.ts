@@ -1,6 +1,7 @@
 /** The data of one machine in an executor: its journal as objects, and what the journal does not have yet. */
 import { partBytes } from "@synod/replica/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
+import { Holders } from "../data/holders.ts";
 import { readValue, ValueWriter } from "../data/value-bytes.ts";
 import { applyWrites } from "../data/writes.ts";
 import { beginItem, writeItem, writeSummary, type Summary } from "../journal/items.ts";
@@ -26,6 +27,7 @@ export class Machine {
   version = 0;
   /** An estimate of its memory. Each base corrects it. */
   sizeBytes = 0;
+  holders = new Holders();
   /** Grows with each change. */
   changes = 0;
   /** Whether the estimate may have caused a refusal. */
@@ -35,14 +37,20 @@ export class Machine {
   readonly #reader = new ByteReader(this.writes.memory);
   #journal: { baseBytes: number; writesBytes: number; sizeAtBase: number; basedAtMs: number };
   #rebase:
-    | { readonly value: ValueWriter; readonly sizeBefore: number; baseBytes: number; writesBytes: number }
+    | {
+        readonly value: ValueWriter;
+        readonly holders: Holders;
+        readonly sizeBefore: number;
+        baseBytes: number;
+        writesBytes: number;
+      }
     | undefined;
 
   /** @throws DecodeError */
   constructor(name: string, base: Uint8Array) {
     this.name = name;
     // Only roots are written as a base.
-    this.roots = readValue(new ByteReader(base)) as Roots;
+    this.roots = readValue(new ByteReader(base), undefined, this.holders.add) as Roots;
     this.timers = new TimerHeap(this.roots[1]);
     this.#journal = { baseBytes: base.length, writesBytes: 0, sizeAtBase: 0, basedAtMs: -Infinity };
   }
@@ -62,7 +70,8 @@ export class Machine {
   }
 
   /** Applies `writes` from an offset on. So the objects are always what a later load of the journal gives. */
-  commit(from: number): void {
+  commit(from: number, placeChanges?: ReadonlyMap<object, number>): void {
+    placeChanges?.forEach((count, object) => this.#addPlaces(object, count));
     this.#reader.reset(this.writes.memory, from, this.writes.length);
     this.#apply(this.#reader);
   }
@@ -78,7 +87,10 @@ export class Machine {
     this.#journal.writesBytes += writesBytes;
     if (this.#rebase !== undefined) this.#rebase.writesBytes += writesBytes;
     else if (this.#needsBase(nowMs, pieceBytes)) {
-      this.#rebase = { value: new ValueWriter(this.roots), sizeBefore: this.sizeBytes, baseBytes: 0, writesBytes: 0 };
+      const value = new ValueWriter(this.roots);
+      const holders = new Holders();
+      value.onShared = holders.add;
+      this.#rebase = { value, holders, sizeBefore: this.sizeBytes, baseBytes: 0, writesBytes: 0 };
       beginItem(batch, "rebase", this.name);
     }
     this.#writePiece(batch, Math.max(pieceBytes, rebaseSpeed * Math.min(writesBytes, pieceBytes)), nowMs);
@@ -92,9 +104,14 @@ export class Machine {
   #apply(records: ByteReader): void {
     const value = this.#rebase?.value;
     const willChange = value && ((object: object): void => value.preserve(object));
-    while (records.remaining > 0) applyWrites(this.roots, records, willChange);
+    while (records.remaining > 0) applyWrites(this.roots, records, willChange, this.#addPlaces);
     this.changes += 1;
   }
+
+  readonly #addPlaces = (object: object, count = 1): void => {
+    this.holders.add(object, count);
+    this.#rebase?.holders.add(object, count);
+  };
 
   #needsBase(nowMs: number, pieceBytes: number): boolean {
     const journal = this.#journal;
@@ -118,6 +135,7 @@ export class Machine {
     beginItem(batch, "rebased", this.name);
     const { value, sizeBefore, baseBytes, writesBytes } = rebase;
     this.sizeBytes += value.sizeBytes - sizeBefore;
+    this.holders = rebase.holders;
     this.#journal = { baseBytes, writesBytes, sizeAtBase: value.sizeBytes, basedAtMs: nowMs };
     [this.#rebase, this.needsRecount] = [undefined, false];
   }

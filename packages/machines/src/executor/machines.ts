@@ -1,7 +1,7 @@
 /** The machines of an executor: their data, and the code that this node has for them. A machine begins or migrates at its first call. */
 import { messageOf, RefusalError, utf8 } from "@synod/replica/internal";
 import { ByteWriter, crc32c } from "@synod/wire";
-import { ValueWriter } from "../data/value-bytes.ts";
+import { noLimit, writeExact } from "../data/value-bytes.ts";
 import type { MachineDefinition } from "../defined/definition.ts";
 import { beginItem, readSummary, writeItem, type Item, type Summary } from "../journal/items.ts";
 import type { Need } from "./calls.ts";
@@ -196,7 +196,7 @@ export class Machines {
 
 /** @throws TypeError if they are not plain data */
 function baseOf(roots: Roots): { readonly base: Uint8Array; readonly sizeBytes: number } {
-  const [value, base] = [new ValueWriter(roots), new ByteWriter()];
-  value.write(base, Infinity);
-  return { base: base.view(), sizeBytes: value.sizeBytes };
+  const base = new ByteWriter();
+  const sizeBytes = writeExact(base, roots, noLimit, [["state", roots[0]]]);
+  return { base: base.view(), sizeBytes };
 }

@@ -1,6 +1,7 @@
 /** The data with which a version of a machine begins. */
 import { messageOf } from "@synod/replica/internal";
-import { isObject, kindOf } from "../data/plain-data.ts";
+import { exactKindOf } from "../data/exact-data.ts";
+import { isObject } from "../data/plain-data.ts";
 import type { MachineDefinition } from "../defined/definition.ts";
 import { checkedInput } from "./functions.ts";
 import type { Roots } from "./machine.ts";
@@ -42,7 +43,8 @@ function migrated(code: MachineDefinition, state: object, from: number): object 
 
 /** Notices a forgotten `migrate`, as far as the outermost object shows it. */
 function differenceOf(state: object, initial: object): string | undefined {
-  if (kindOf(state) !== kindOf(initial)) return `is of the kind ${kindOf(state)}, and no longer ${kindOf(initial)}`;
+  if (exactKindOf(state) !== exactKindOf(initial))
+    return `is of the kind ${exactKindOf(state)}, and no longer ${exactKindOf(initial)}`;
   const fields = Array.isArray(initial) ? [] : Object.entries(initial);
   const [field] = fields.find(([key, value]) => value !== undefined && !Object.hasOwn(state, key)) ?? [];
   return field && `lacks the field ${field}`;

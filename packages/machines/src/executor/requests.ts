@@ -1,7 +1,7 @@
 /** Runs the requests of clients, and the timers that are due. */
 import { beginDone, EntryHeader, messageOf, RefusalError, utf8, utf8Text } from "@synod/replica/internal";
 import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
-import { copyOf, readValue } from "../data/value-bytes.ts";
+import { copyOf, noLimit, readValue } from "../data/value-bytes.ts";
 import { CallAborted } from "../defined/errors.ts";
 import { textOf } from "../defined/error-text.ts";
 import { encodeData } from "../jobs/job-data.ts";
@@ -118,7 +118,7 @@ export class Requests {
     } catch (failure) {
       const transaction = withoutTimer();
       const error = textOf(failure, jobLimits.errorLength);
-      const letter = { machine: name, id: String(id), data: encodeData({ command, input }, Infinity), error };
+      const letter = { machine: name, id: String(id), data: encodeData({ command, input }, noLimit), error };
       commands.run(transaction, machines.require({ machine: queues.name, version: 0 }), "buryTimer", letter);
       commit = transaction.prepare(() => undefined);
       notify(

@@ -38,15 +38,16 @@ export class Transaction {
     }));
     try {
       let growthBytes = 0;
-      for (const each of written) growthBytes += each.growthBytes = each.change.write(each.machine.writes);
+      for (const each of written)
+        growthBytes += each.growthBytes = each.change.write(each.machine.writes, each.machine.holders);
       admit(growthBytes);
     } catch (failure) {
       for (const { machine, from } of written) machine.writes.truncate(from);
       throw failure;
     }
     return () => {
-      for (const { machine, from, growthBytes } of written) {
-        if (machine.writes.length > from) machine.commit(from);
+      for (const { machine, change, from, growthBytes } of written) {
+        if (machine.writes.length > from) machine.commit(from, change.placeChanges);
         machine.sizeBytes += growthBytes;
       }
     };

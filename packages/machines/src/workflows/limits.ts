@@ -27,10 +27,12 @@ export const defaultKeepMs = 86_400_000;
 
 /** @throws TypeError if it is not plain data; RangeError if it is too large */
 export function encodeValue(what: string, value: unknown): string {
-  const encoded = encodeData(value, Infinity);
-  if (encoded.length <= workflowLimits.valueBytes) return encoded;
+  const maxBytes = workflowLimits.valueBytes;
   const advice = "store it elsewhere, and pass its address";
-  throw new RangeError(`${what} may have ${workflowLimits.valueBytes} bytes, and has ${encoded.length}; ${advice}`);
+  return encodeData(value, {
+    maxBytes,
+    refusal: () => new RangeError(`${what} may have ${maxBytes} bytes, and has more; ${advice}`),
+  });
 }
 
 /** `undefined` would look like a timeout, so a signal without a value has `true`. @throws like `encodeValue` */

@@ -26,6 +26,9 @@ import type { NodeNetwork } from "./settings.ts";
 /** Clients get less memory than nodes, because they send only small batches and receive answers. */
 const clientBounds = { frameBytes: limits.clientFrameBytes, pathBytes: 17 * 1024 * 1024 };
 
+/** The version of the values in journals and replies. Version 2 has Buffers and holes, which a node without it could not load as leader. */
+const valuesVersion = 2;
+
 export interface NodeGateOptions extends NodeNetwork {
   readonly node: number;
   readonly protocol: string;
@@ -80,6 +83,7 @@ export class NodeGate implements Gate {
       generation: this.#generation.own,
       protocol,
       machine,
+      values: valuesVersion,
       disk,
       address: advertise,
       nodes: book.nodes,
@@ -171,6 +175,8 @@ export class NodeGate implements Gate {
     if (greetings !== undefined && facts["store"] !== greetings.own["store"]) {
       throw new Refused(`node ${node} runs an earlier release, which cannot run the store of this cluster: upgrade it`);
     }
+    if (about["values"] !== valuesVersion)
+      throw new Refused(`node ${node} runs another release, which stores values differently: upgrade the older node`);
     this.#diskOf.set(node, this.#disks.check(node, about["disk"]));
     this.#checkOwnFolder(about["starts"]);
     greetings?.greeted(node, facts);

@@ -47,12 +47,14 @@ test("a node accepts nodes and clients of the first wire version, and understand
   const gate = newGate({ book, greetings });
   const peer = { certificate: undefined, address: "127.0.0.1:50000" };
   const told = { cluster: "orders", protocol: "multi", machine: "kv/1" };
-  expect(gate.admit(saidInVersion1("node-hello.txt"), peer, undefined).about).toMatchObject(told);
+  const earlier = saidInVersion1("node-hello.txt");
+  expect(() => gate.admit(earlier, peer, undefined)).toThrow("stores values differently");
+  const hello = { ...earlier, about: { ...earlier.about, values: 2 } };
+  expect(gate.admit(hello, peer, undefined).about).toMatchObject(told);
   expect(book.nodes).toEqual({ 1: "127.0.0.1:4101", 2: "127.0.0.1:4102" });
   expect(gate.admit(saidInVersion1("client-hello.txt"), peer, undefined).about).toMatchObject({ may: "administer" });
   expect(gate.clientCount).toBe(1);
   // The node is identified by its disk, and is refused with another one.
-  const hello = saidInVersion1("node-hello.txt");
   const elsewhere = { ...hello, about: { ...hello.about, disk: "another" } };
   expect(() => gate.admit(elsewhere, peer, undefined)).toThrow("disk");
   // Two that live at once have copies of one disk: the later one has to wait until the other has ended.
@@ -107,7 +109,14 @@ function helloOf(endpoint: number, about: Hello["about"], instance = "first"): H
 }
 
 const ofNode = (node: number, changes: Hello["about"] = {}): Hello =>
-  helloOf(endpointOfNode(node), { cluster, protocol: "multi", machine: "kv/1", disk: `disk ${node}`, ...changes });
+  helloOf(endpointOfNode(node), {
+    cluster,
+    protocol: "multi",
+    machine: "kv/1",
+    values: 2,
+    disk: `disk ${node}`,
+    ...changes,
+  });
 const ofClient = (about: Hello["about"] = {}, instance?: string): Hello =>
   helloOf(addressOf("client", clientsOfProcess), about, instance);
 

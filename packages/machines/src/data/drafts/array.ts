@@ -1,15 +1,15 @@
-/** The draft of an array. It is the handler of its view, and has no holes: missing elements are `undefined`. */
+/** The draft of an array. It is the handler of its view. */
+import { maxHoles, viewMark } from "../exact-data.ts";
 import { entryBytes, primitiveBytes, sampledEntries } from "../memory.ts";
+import { hole } from "../plain-data.ts";
 import { edit } from "../writes.ts";
 import { Draft, neverClosed, plainProperty, sharedTraps, type Edits } from "./draft.ts";
 import { newTarget } from "./shown.ts";
 
-/** One assignment must not fill the memory, for example with an index that a client has chosen. */
-const maxSkippedElements = 2 ** 20;
 /** The target of all proxies. It makes them arrays, and the traps give the rest. */
 const sharedTarget = newTarget<unknown[]>([]);
 
-/** The view has the elements of the original from `#start` to `#end`, and then those of `#added`. */
+/** The view has the elements of the original from `#start` to `#end`, and then those of `#added`. New holes are `hole`. */
 export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandler<unknown[]> {
   readonly view: unknown[] = new Proxy(sharedTarget, this);
   #start = 0;
@@ -32,20 +32,20 @@ export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandle
 
   has(_target: unknown[], key: string | symbol): boolean {
     const index = indexOf(key);
-    return index === undefined ? key in Array.prototype : index < this.#length;
+    return index === undefined ? key === viewMark || key in Array.prototype : this.#has(index);
   }
 
   set(_target: unknown[], key: string | symbol, value: unknown): boolean {
     this.drafts.requireOpen();
     const index = indexOf(key === "length" ? String(value) : key);
     if (index === undefined) return false;
-    if (index > this.#length + maxSkippedElements) {
+    if (index > this.#length + maxHoles) {
       throw new RangeError(`an array of ${this.#length} elements cannot grow to ${index} at once; use a Map`);
     }
     const at = this.#start + index;
     if (at >= this.#end) {
       const added = (this.#added ??= []);
-      while (added.length < at - this.#end) added.push(undefined);
+      while (added.length < at - this.#end) added.push(this.#missing);
       if (key === "length") added.length = at - this.#end;
       else added[at - this.#end] = value;
     } else if (key === "length") [this.#end, this.#added] = [at, undefined];
@@ -58,24 +58,26 @@ export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandle
   }
 
   deleteProperty(target: unknown[], key: string | symbol): boolean {
-    return (indexOf(key) ?? Infinity) >= this.#length || this.set(target, key, undefined);
+    return (indexOf(key) ?? Infinity) >= this.#length || this.set(target, key, this.#missing);
   }
 
   ownKeys(): string[] {
-    return [...Array.from({ length: this.#length }, (_, index) => String(index)), "length"];
+    const keys: string[] = [];
+    for (let index = 0; index < this.#length; index++) if (this.#has(index)) keys.push(String(index));
+    return [...keys, "length"];
   }
 
   getOwnPropertyDescriptor(target: unknown[], key: string | symbol): PropertyDescriptor | undefined {
     if (key === "length") return { value: this.#length, writable: true };
-    return (indexOf(key) ?? Infinity) < this.#length ? plainProperty(this.get(target, key)) : undefined;
+    return this.#has(indexOf(key) ?? Infinity) ? plainProperty(this.get(target, key)) : undefined;
   }
 
   write(edits: Edits): void {
     const { original } = this;
     this.#replaced?.forEach((value, at) => {
       if (at < this.#start || at >= this.#end) return;
-      edits.edit(edit.set, this, at);
-      edits.operand(value);
+      edits.edit(value === hole ? edit.delete : edit.set, this, at);
+      if (value !== hole) edits.operand(value);
       edits.grow(primitiveBytes(value));
       edits.drop(original[at]);
     });
@@ -87,10 +89,11 @@ export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandle
       edits.edit(edit.shift, this, this.#start);
       this.#drop(edits, 0, this.#start);
     }
-    for (const value of this.#added ?? []) {
-      edits.edit(edit.add, this, value);
+    this.#added?.forEach((value, at) => {
+      edits.edit(edit.add, this, value === hole ? undefined : value);
+      if (value === hole) edits.edit(edit.delete, this, this.#end - this.#start + at);
       edits.grow(entryBytes.array + primitiveBytes(value));
-    }
+    });
   }
 
   *values(): Generator<unknown, undefined> {
@@ -120,7 +123,24 @@ export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandle
     return this.#end - this.#start + (this.#added?.length ?? 0);
   }
 
+  get #missing(): unknown {
+    return this.drafts.isExact ? hole : undefined;
+  }
+
+  #has(index: number): boolean {
+    if (index >= this.#length) return false;
+    const at = this.#start + index;
+    if (at >= this.#end) return this.#added?.[at - this.#end] !== hole;
+    if (this.#replaced?.has(at) === true) return this.#replaced.get(at) !== hole;
+    return at in this.original || !this.drafts.isExact;
+  }
+
   #at(index: number): unknown {
+    const item = this.#itemAt(index);
+    return item === hole ? undefined : item;
+  }
+
+  #itemAt(index: number): unknown {
     const at = this.#start + index;
     if (at >= this.#end) return this.#added?.[at - this.#end];
     return this.#replaced?.has(at) === true ? this.#replaced.get(at) : this.drafts.view(this.original[at], this, at);
@@ -129,8 +149,12 @@ export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandle
   #shift(count: number): unknown[] {
     this.drafts.requireOpen();
     const removed: unknown[] = [];
-    for (; removed.length < count && this.#start < this.#end; this.#start++) removed.push(this.#at(0));
-    return removed.length < count ? removed.concat(this.#added?.splice(0, count - removed.length) ?? []) : removed;
+    for (; removed.length < count && this.#start < this.#end; this.#start++)
+      removed.push(this.#has(0) ? this.#at(0) : hole);
+    const items =
+      removed.length < count ? removed.concat(this.#added?.splice(0, count - removed.length) ?? []) : removed;
+    items.forEach((item, at) => item === hole && Reflect.deleteProperty(items, at));
+    return items;
   }
 
   #splice(given: readonly unknown[]): unknown {

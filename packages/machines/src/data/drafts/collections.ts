@@ -3,6 +3,7 @@
  * their methods go to the draft, and what they really contain is one symbol. So `structuredClone` and `v8.serialize`,
  * which look inside, throw instead of copying an empty collection.
  */
+import { viewMark } from "../exact-data.ts";
 import { entryBytes } from "../memory.ts";
 import { edit } from "../writes.ts";
 import type { Edits } from "./draft.ts";
@@ -203,6 +204,7 @@ for (const [{ prototype }, Real] of [
   [SetView, Set],
 ] as const) {
   defineMethod(shownAsCopy(prototype), "constructor", Real);
+  Object.defineProperty(prototype, viewMark, { value: true });
   // A method of a later JavaScript would work on the symbol.
   for (const name of Object.getOwnPropertyNames(Real.prototype)) {
     if (Object.hasOwn(prototype, name)) continue;

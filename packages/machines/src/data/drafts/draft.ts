@@ -27,6 +27,8 @@ export abstract class Draft<Original extends object = object> {
 }
 
 export interface Drafts {
+  /** False if every replica runs the call, also from earlier logs. Then holes become `undefined`, and further properties are dropped. */
+  readonly isExact: boolean;
   /** Gets all that the call reads of the originals. */
   readonly observations: Observations | undefined;
   /** Returns a value of the state as the call must see it. An object always has the same view. */

@@ -120,7 +120,10 @@ export abstract class EntriesDraft<Original extends object> extends Draft<Origin
     });
     replaced?.forEach((value, key) => {
       this.writeEntry(edits, key, value);
-      edits.drop(this.originalValue(this.#originalKey(key)));
+      const originalKey = this.#originalKey(key);
+      edits.drop(this.originalValue(originalKey));
+      // The edit names the key, which gives it no further place.
+      if (isObject(originalKey)) edits.drop(originalKey);
     });
     added?.forEach((value, key) => {
       this.writeEntry(edits, key, value);

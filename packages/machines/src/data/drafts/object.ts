@@ -1,4 +1,5 @@
 /** The draft of a plain object. It is the handler of its view. */
+import { viewMark } from "../exact-data.ts";
 import { entryBytes } from "../memory.ts";
 import { isObject } from "../plain-data.ts";
 import { plainProperty, sharedTraps } from "./draft.ts";
@@ -23,7 +24,7 @@ export class ObjectDraft extends EntriesDraft<Record<string, unknown>> implement
   }
 
   has(_target: object, key: string | symbol): boolean {
-    return this.contains(key);
+    return key === viewMark || this.contains(key);
   }
 
   set(_target: object, key: string | symbol, value: unknown): boolean {

@@ -2,7 +2,8 @@
  * Makes `console.log` show a draft with its changes. Node looks at the target of a proxy without its traps, and at the internal entries of
  * a map or set. So the targets and prototypes of views give it a copy.
  */
-import { fill, itemsOf, kindOf, newContainer, type ContainerKind } from "../plain-data.ts";
+import { exactItemsOf } from "../exact-data.ts";
+import { fill, kindOf, newContainer, type ContainerKind } from "../plain-data.ts";
 
 /** The last copy of each view. With a new copy each time, Node would not notice a cycle. */
 const copies = new WeakMap<object, { readonly items: readonly unknown[]; readonly copy: object }>();
@@ -18,7 +19,7 @@ export function newTarget<Target extends object>(empty: Target): Target {
 
 function copyOf(this: object): object {
   const kind = kindOf(this) as ContainerKind;
-  const items = itemsOf(this, kind);
+  const items = exactItemsOf(this, kind);
   const last = copies.get(this);
   if (last?.items.length === items.length && items.every((item, at) => Object.is(item, last.items[at])))
     return last.copy;
