@@ -43,6 +43,8 @@ export interface DefinitionsModule {
     | undefined;
   /** Whether the module is the program itself, as in a bundle. */
   readonly isProgram?: boolean | undefined;
+  /** The `process.uptime()` at which the program had imported it. */
+  readonly importedAt?: number | undefined;
 }
 
 /** Roles of a node that a thread is to run. */

@@ -3,11 +3,13 @@ import { builtInMachines, setDefinitionLoader, variantOf } from "@synod/machines
 import type { DefinitionLoader, MachineDefinition } from "@synod/machines/internal";
 import { errorMessage, isThere } from "@synod/storage/internal";
 import { AsyncLocalStorage } from "node:async_hooks";
-import { realpathSync } from "node:fs";
+import { realpathSync, statSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { isMainThread } from "node:worker_threads";
 import type { DefinitionsModule } from "./control.ts";
+import { setEdition } from "./kept-code.ts";
 import { importMachine } from "./machine-module.ts";
+import type { ProgramWatch } from "./program-watch.ts";
 
 /** Every definition that this thread has seen. A module runs only once, even if several nodes share the thread. */
 const defined: MachineDefinition[] = [];
@@ -23,7 +25,7 @@ export async function importDefinitions(modules: readonly DefinitionsModule[]): 
   for (const module of modules) {
     const key = JSON.stringify(module);
     // The thread has one loader, so the imports take turns.
-    const imported = imports.get(key) ?? previous.then(() => importModule(module));
+    const imported = imports.get(key) ?? previous.then(() => importChecked(module));
     imports.set(key, imported);
     previous = imported;
     found.push(...(await imported));
@@ -44,7 +46,38 @@ function newestOf(found: readonly MachineDefinition[]): readonly MachineDefiniti
   return [...newest.values()];
 }
 
-async function importModule({ url, machines, isProgram }: DefinitionsModule): Promise<readonly MachineDefinition[]> {
+/** Rejects if the thread would run other code than the program has. */
+async function importChecked(module: DefinitionsModule): Promise<readonly MachineDefinition[]> {
+  const { url, isProgram, importedAt } = module;
+  const watch = isProgram === true ? new (await import("./program-watch.ts")).ProgramWatch(url) : undefined;
+  const name = String(importedAt ?? "");
+  setEdition({ name, check: importedAt === undefined ? undefined : refusingChangesSince(importedAt) });
+  try {
+    const found = await importModule(module, watch);
+    await watch?.check();
+    return found;
+  } finally {
+    watch?.close();
+    setEdition({ name });
+  }
+}
+
+function refusingChangesSince(uptime: number): (url: string) => void {
+  // The user's module may replace it.
+  const { now } = Date;
+  const sinceMs = now() + 1 - 1000 * (process.uptime() - uptime);
+  return (url) => {
+    const changedMs = statSync(new URL(url), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    // A time in the future is from the clock of another host.
+    if (changedMs > sinceMs && changedMs <= now() + 1)
+      throw new Error(`${fileURLToPath(url)} has changed since the program imported its machines: restart the program`);
+  };
+}
+
+async function importModule(
+  { url, machines }: DefinitionsModule,
+  watch: ProgramWatch | undefined,
+): Promise<readonly MachineDefinition[]> {
   // A CommonJS bundle has no URL.
   const isOfModule = (each: MachineDefinition): boolean => fileOf(each.url ?? url) === fileOf(url);
   const wanted = (isExact = true): readonly MachineDefinition[] | undefined => {
@@ -59,7 +92,8 @@ async function importModule({ url, machines, isProgram }: DefinitionsModule): Pr
   const imported = importWith(url, {
     defined(definition) {
       defined.push(definition);
-      if (isProgram === true && wanted() !== undefined) throw enough;
+      watch?.defined();
+      if (watch !== undefined && wanted() !== undefined) throw enough;
     },
     starts: () => started.resolve({}),
   });

@@ -7,6 +7,7 @@ import type { Worker } from "node:worker_threads";
 import { Bell } from "@synod/transports/internal/bell";
 import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "./control.ts";
 import { ThreadEnded } from "./errors.ts";
+import { shareHeapFlag } from "./executor/limits.ts";
 import { pause } from "./real-time.ts";
 import { startWorker, workerScript, type SeparateThread } from "./worker-script.ts";
 import { keepCausesInCalls } from "./thrown-errors.ts";
@@ -46,6 +47,7 @@ export class WorkerHandle {
   /** @throws Error when the thread cannot be started */
   constructor(name: string, settings: Omit<ThreadSettings, "bell">, separate: SeparateThread | undefined) {
     keepCausesInCalls();
+    shareHeapFlag();
     const workerData: ThreadSettings = { ...settings, ...separate?.settings(), bell: this.bell.memory };
     const worker = startWorker(separate?.script ?? workerScript, { name, workerData });
     if (separate !== undefined) Comlink.expose(separate.calls, nodeEndpoint(worker));

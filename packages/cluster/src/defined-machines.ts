@@ -1,6 +1,6 @@
 /** Finds the modules of defined machines, which worker threads import. */
 import type { DefinitionsModule } from "@synod/actors/internal";
-import { variantOf, type MachineDefinition } from "@synod/machines/internal";
+import { uptimeOf, variantOf, type MachineDefinition } from "@synod/machines/internal";
 import { realpathSync } from "node:fs";
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
@@ -14,6 +14,7 @@ export function modulesOf(machines: readonly MachineDefinition[]): readonly Defi
     url,
     machines: defined.map((each) => ({ name: each.name, version: each.version, variant: variantOf(each) })),
     isProgram: programs.includes(url),
+    importedAt: defined.map(uptimeOf).at(-1),
   }));
 }
 

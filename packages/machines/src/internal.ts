@@ -26,7 +26,7 @@ export { defaultJobSettings, newJob, type AddedJob, type JobOptions, type NewJob
 export { hasLeaderCommand } from "./leader-commands.ts";
 export type { ErrorClasses } from "./defined/definition.ts";
 export { expiryEntryOf, firstEntryOf, timeEntryFor, timeKind, writeTime, type TimeSource } from "./log-time.ts";
-export { inProgramOnly, setDefinitionLoader, variantOf, type DefinitionLoader } from "./defined/registry.ts";
+export { inProgramOnly, setDefinitionLoader, uptimeOf, variantOf, type DefinitionLoader } from "./defined/registry.ts";
 export { StoreWithMachines, type MachinesHost } from "./store-with-machines.ts";
 export { copyOf, readValue as readPlainData, writeExact as writePlainData } from "./data/value-bytes.ts";
 export type { EarlierCodeOf } from "./migrations/earlier-code.ts";

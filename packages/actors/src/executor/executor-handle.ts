@@ -6,7 +6,7 @@ import { errorCode } from "@synod/storage/internal";
 import { clearInterval, setInterval } from "node:timers";
 import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
 import type { DefinitionsModule } from "../control.ts";
-import { startWorker } from "../worker-script.ts";
+import { prepareScript, startWorker } from "../worker-script.ts";
 import { framesOf } from "./frames.ts";
 import { heapLimitBytes, withSpareHeap } from "./limits.ts";
 import { betweenTurns, progressField, type ExecutorMessage, type ExecutorSettings } from "./messages.ts";
@@ -22,6 +22,7 @@ const lookMs = 20;
 const growthShare = 1 / 4;
 /** The drafts of a large call live until it ends. With less room for new objects, copying them would double its time. */
 const resourceLimits = { maxYoungGenerationSizeMb: 48 };
+const script = { name: "executor-thread", beside: import.meta.url };
 
 export interface ExecutorOptions {
   readonly node: number;
@@ -65,6 +66,7 @@ export class ExecutorHandle implements ExecutorLink {
 
   /** Rejects if a module cannot be imported. A node without machines of its own starts the thread only when a queue needs it. */
   async start(): Promise<void> {
+    prepareScript(script);
     if (this.#options.modules.length === 0) return;
     this.#starting = Promise.withResolvers();
     this.#thread = this.#spawn();
@@ -121,9 +123,8 @@ export class ExecutorHandle implements ExecutorLink {
       heapBytes: this.#heapBytes,
     };
     const options = { name: `node ${node} executor`, workerData, transferList: [port2] };
-    const script = { name: "executor-thread", beside: import.meta.url };
-    const worker = withSpareHeap((maxOldGenerationSizeMb) =>
-      startWorker(script, { ...options, resourceLimits: { ...resourceLimits, maxOldGenerationSizeMb } }),
+    const worker = withSpareHeap((maxOldGenerationSizeMb, first) =>
+      startWorker(script, { ...options, resourceLimits: { ...resourceLimits, maxOldGenerationSizeMb } }, first),
     );
     const thread = { worker, port, progress };
     [this.#seen, this.#least, this.#isMeasuring] = [{ count: 0, forMs: 0 }, { count: 0, bytes: 0 }, false];

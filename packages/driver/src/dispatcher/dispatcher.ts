@@ -259,8 +259,9 @@ export class Dispatcher {
       },
       (outcome) => {
         this.#turn = undefined;
+        if (this.#isClosed) return;
         if ("reason" in outcome) this.#aborted(outcome);
-        else if (turn.isWanted && !this.#isClosed) this.#took(outcome, fed.isFed);
+        else if (turn.isWanted) this.#took(outcome, fed.isFed);
         this.advance();
       },
     );

@@ -21,6 +21,7 @@ function loader(): DefinitionLoader | undefined {
 }
 
 const variantKey = Symbol.for("synod.definitionVariant");
+const uptimeKey = Symbol.for("synod.definitionUptime");
 /** By `import.meta`, which is a new object whenever its module runs again: how often each name and version was defined. */
 const counts = new WeakMap<object, Map<string, number>>();
 /** A CommonJS bundle is one module, but has an empty `import.meta` for each of its source files. */
@@ -36,12 +37,19 @@ export function registerDefinition(
   const variant = ofModule.get(key) ?? 0;
   counts.set(module, ofModule.set(key, variant + 1));
   Object.defineProperty(definition, variantKey, { value: variant });
+  // A browser has no process.
+  Object.defineProperty(definition, uptimeKey, { value: Reflect.get(globalThis, "process")?.uptime?.() });
   loader()?.defined(definition);
 }
 
 /** How many definitions with the same name and version its module has made before it, for example with other constants. */
 export function variantOf(definition: object): number {
   return Reflect.get(definition, variantKey) ?? 0;
+}
+
+/** The `process.uptime()` at which it was defined. Unlike the date, tests do not fake that. */
+export function uptimeOf(definition: object): number | undefined {
+  return Reflect.get(definition, uptimeKey);
 }
 
 /** Never resolves if the program was imported only for its machines, so that the program runs only once. */
