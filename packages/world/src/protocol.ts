@@ -222,6 +222,8 @@ export interface Cast<Message, Entry extends Message, Delivery> {
   readonly needingClocks?: readonly string[];
   /** Faults that happen besides the drawn ones, such as the restarts of an upgrade. */
   readonly plannedFaults?: readonly Omit<Fault, "index">[];
+  /** Faults that wait for a situation of this run. Each happens only if the run may have its kind. */
+  readonly aimedFaults?: readonly Omit<Fault, "index">[];
   readonly people: number;
   /** The node near which a client is, so that partitions affect both. By default, clients reach all nodes. */
   siteOf?(client: Address): number;

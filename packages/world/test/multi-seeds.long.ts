@@ -12,7 +12,9 @@ const situations: readonly string[] = [
   ...["transfer-leader-done", "replace-node-done", "members-behind-at-a-change", "members-unknown", "lost-names"],
   ...["full-windows", "no-quorum", "overloads", "promise-pages", "reads-confirmed", "redirects", "repeated-requests"],
   ...["slots-finished", "snapshots-restored", "snapshots-taken", "states-compared", "torn-tails", "votes-let-go"],
-  ...["joiners-behind", "machine-migrate", "stores-full"],
+  ...["joiners-behind", "machine-migrate", "stores-full", "transactions-full-again", "machines-full-again"],
+  ...["turns-deposed", "machine-versions-skipped", "machine-migrations-chained", "semaphores-shared"],
+  "lock-waiters-in-order",
 ];
 
 /** For slow and busy machines. */

@@ -4,7 +4,8 @@
  */
 import { byteString } from "@synod/wire/internal";
 import type { Report } from "../base/violation.ts";
-import { readCommand, type Command } from "./model/commands.ts";
+import { readCommand } from "./model/commands.ts";
+import { StoreModel } from "./model/store-model.ts";
 import type { RequestRun } from "./sessions.ts";
 
 /** What a key counts for the quota, besides its bytes and those of its value. */
@@ -13,8 +14,7 @@ export const keyOverheadBytes = 64;
 export class QuotaChecker {
   readonly #quotaBytes: number;
   readonly #report: Report;
-  readonly #values = new Map<string, string>();
-  #sizeBytes = 0;
+  #model = new StoreModel(true);
   /** For each command, by its bytes, the size before it and what it would add. */
   readonly #runs = new Map<string, { readonly sizeBytes: number; readonly addedBytes: number }>();
 
@@ -24,19 +24,16 @@ export class QuotaChecker {
   }
 
   /** Requests run in the next slot. */
-  runs(_slot: number, requests: readonly RequestRun[]): void {
+  runs(slot: number, requests: readonly RequestRun[]): void {
     for (const bytes of requests.flatMap(({ commands }) => commands)) {
-      const command = readCommand(bytes);
-      if (!("key" in command)) continue;
-      const { key } = command;
-      const before = this.#values.get(key);
-      const after = valueAfter(command, before);
-      const addedBytes = sizeOf(key, after) - sizeOf(key, before);
-      this.#runs.set(byteString(bytes), { sizeBytes: this.#sizeBytes, addedBytes });
-      if (this.#sizeBytes + addedBytes > this.#quotaBytes) continue;
-      this.#sizeBytes += addedBytes;
-      if (after === undefined) this.#values.delete(key);
-      else this.#values.set(key, after);
+      const tried = this.#model.at(this.#model.revision);
+      tried.apply(readCommand(bytes), slot);
+      // Only the present keys matter, and a copy of all changes for each command would be slow.
+      tried.changes = [];
+      const sizeBytes = sizeOf(this.#model);
+      const addedBytes = sizeOf(tried) - sizeBytes;
+      this.#runs.set(byteString(bytes), { sizeBytes, addedBytes });
+      if (sizeBytes + addedBytes <= this.#quotaBytes) this.#model = tried;
     }
   }
 
@@ -50,21 +47,7 @@ export class QuotaChecker {
   }
 }
 
-function valueAfter(command: Command, before: string | undefined): string | undefined {
-  switch (command.kind) {
-    case "set":
-      return command.value;
-    case "append":
-      return (before ?? "") + command.value;
-    case "cas":
-      return before === command.expected ? command.value : before;
-    case "remove":
-      return undefined;
-    default:
-      return before;
-  }
-}
-
-function sizeOf(key: string, value: string | undefined): number {
-  return value === undefined ? 0 : keyOverheadBytes + key.length + value.length;
+function sizeOf(model: StoreModel): number {
+  const versions = model.range({ key: "", end: "\0" });
+  return versions.reduce((sum, { key, value }) => sum + keyOverheadBytes + key.length + value.length, 0);
 }

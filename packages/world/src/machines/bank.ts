@@ -2,7 +2,7 @@
  * The machines of ordinary seeds. They use all that a command may: timers, other machines, jobs, shared objects, errors after
  * writes, and a clock and random numbers from outside. The state stays small, because the model copies it for each command.
  */
-import { defineMachine, type CommandContext } from "@synod/machines";
+import { defineMachine, type CommandContext, type MachineDefinition } from "@synod/machines";
 import type { NextCall } from "./calls.ts";
 
 interface Account {
@@ -17,6 +17,8 @@ interface Bank {
   /** The timer of each hold. */
   readonly holds: Record<string, number>;
   changedAt: number;
+  /** What each `migrate` was told. */
+  readonly migrations: string[];
 }
 
 interface Transfer {
@@ -88,7 +90,7 @@ function accountOf({ accounts }: Bank, name: string): Account {
 
 const common = {
   name: "bank",
-  initial: (): Bank => ({ accounts: new Map(), lastPaid: undefined, holds: {}, changedAt: 0 }),
+  initial: (): Bank => ({ accounts: new Map(), lastPaid: undefined, holds: {}, changedAt: 0, migrations: [] }),
   queries: {
     balances: ({ accounts }: Bank) => Array.from(accounts, ([name, { balance }]) => `${name} ${balance}`).join(),
     account: (state: Bank, name: string, { now }: { readonly now: number }) => ({
@@ -99,17 +101,31 @@ const common = {
   },
 };
 
-export const oldBank = defineMachine(import.meta, { ...common, version: 1, commands: commandsWith(0) });
+function versionOf(version: number) {
+  return { ...common, version, commands: commandsWith(version - 1) };
+}
 
-export const bank = defineMachine(import.meta, {
-  ...common,
-  version: 2,
-  commands: commandsWith(1),
-  migrate(old: Bank) {
+function migrationTo(version: number): (old: Bank, from: number) => Bank {
+  return (old, from) => {
     for (const account of old.accounts.values()) account.balance = Math.ceil(account.balance + 50 * Math.random());
+    old.migrations.push(`${from} to ${version}`);
     return old;
-  },
-});
+  };
+}
+
+export const bank = defineMachine(import.meta, versionOf(1));
+const second = defineMachine(import.meta, { ...versionOf(2), migrate: migrationTo(2) });
+const third = defineMachine(import.meta, { ...versionOf(3), previous: second, migrate: migrationTo(3) });
+
+/** All versions in order. They have each way to convert a state: by `migrate`, by `previous`, and by both, also with a gap. */
+export const banks: readonly MachineDefinition[] = [
+  bank,
+  second,
+  third,
+  defineMachine(import.meta, { ...versionOf(4), previous: third }),
+  defineMachine(import.meta, { ...versionOf(5), previous: third, migrate: migrationTo(5) }),
+  defineMachine(import.meta, { ...versionOf(6), migrate: migrationTo(6) }),
+];
 
 export const bankCalls: NextCall<typeof bank> = (machine, random, id) => {
   const name = random.pick(names);

@@ -1,12 +1,13 @@
-/** Gives some runs of Multi-Paxos to queues and schedules, to machines, or to a full store. The other runs stay as they are. */
+/** Gives some runs of Multi-Paxos to queues and schedules, to machines, or to a full quota. In the others, a lock may be a semaphore. */
 import { jobCast } from "../jobs/job-cast.ts";
 import { fullStoreCast, type FullStoreParts } from "../protocols/multi/full-store.ts";
 import { newMultiProtocol, type MultiProtocol } from "../protocols/multi/multi.ts";
 import type { HostingParts } from "./hosting.ts";
-import { machineCast } from "./machine-cast.ts";
+import { fullMachinesCast, machineCast } from "./machine-cast.ts";
 
 /** The probability of each kind, if nothing else was drawn or asked for that its clients would replace. */
 const [jobsChance, machinesChance, fullStoreChance] = [1 / 5, 1 / 8, 1 / 12];
+const fullMachinesChance = 1 / 12;
 
 const situations = {
   "batches-undone": "an executor loses its epoch before its batches are chosen",
@@ -16,12 +17,19 @@ const situations = {
   "executors-ended": "an executor ends during a turn",
   "machine-migrate": "a node with newer code migrates a machine",
   "machine-reads-stale": "an executor that is not in charge answers a query",
+  "machine-versions-skipped": "a migration skips a version",
+  "machine-migrations-chained": "the migration of a previous version runs first",
+  "turns-deposed": "a leader loses its place in the middle of its executor's turn",
+  "machines-full-again": "machines refuse commands again and again, because they have reached the quota",
+  "transactions-full-again": "a full store refuses a transaction again and again",
+  "semaphores-shared": "a semaphore has several holders",
+  "lock-waiters-in-order": "a client must wait although a lock has room, because another came first",
   "stores-full": "a store refuses a write, because it has reached its quota",
 };
 
 /** @param parts parts that replace the real ones */
 export function newHostedProtocol(parts: Partial<HostingParts & FullStoreParts> = {}): MultiProtocol {
-  const protocol = newMultiProtocol();
+  const protocol = newMultiProtocol({ lockSize: (randomness) => randomness.pick([1, 1, 2]) });
   return {
     ...protocol,
     situations: { ...protocol.situations, ...situations },
@@ -32,9 +40,9 @@ export function newHostedProtocol(parts: Partial<HostingParts & FullStoreParts> 
         return protocol.cast(setting);
       if (!setting.membersChange && randomness.stream("jobs").chance(jobsChance)) return jobCast(setting, [], parts);
       if (randomness.stream("executors").chance(machinesChance)) return machineCast(setting, parts);
-      return randomness.stream("full-store").chance(fullStoreChance)
-        ? fullStoreCast(setting, parts)
-        : protocol.cast(setting);
+      if (randomness.stream("full-store").chance(fullStoreChance)) return fullStoreCast(setting, parts);
+      if (randomness.stream("full-machines").chance(fullMachinesChance)) return fullMachinesCast(setting, parts);
+      return protocol.cast(setting);
     },
   };
 }

@@ -1,48 +1,111 @@
 /** Runs of Multi-Paxos whose clients call machines and subscribe to them. In some, the nodes get new code one after the other. */
-import { newStore } from "@synod/machines";
+import { Dispatcher } from "@synod/driver/internal";
+import { newStore, type MachineDefinition } from "@synod/machines";
+import type { KeyValueMachine } from "@synod/machines/internal";
+import { restartsAfter } from "../faults/restarts.ts";
 import type { Setting } from "../protocol.ts";
 import { accessOf } from "../protocols/multi/multi.ts";
 import { Aborts } from "./aborts.ts";
-import { audit, bank, bankCalls, oldBank } from "./bank.ts";
-import { checkOrder, machineWorkload } from "./calls.ts";
+import { audit, bank, bankCalls, banks } from "./bank.ts";
+import { checkOrder, machineWorkload, type NextCall } from "./calls.ts";
 import { awaitingTimers, upgradeOf } from "./course.ts";
+import { Depositions } from "./depositions.ts";
 import { Executions } from "./executions.ts";
 import { hostingCast, type HostingCast, type HostingParts } from "./hosting.ts";
-import { Model } from "./model.ts";
+import { Model, type QuotaJudge } from "./model.ts";
+import { counter, shelf, shelfCalls, shelfQuota, shelfQuotaBytes } from "./shelf.ts";
 import { Subscriber } from "./subscriber.ts";
 import { WallClocks } from "./wall-clocks.ts";
 
-const upgradeChance = 2 / 3;
-const subscribed = { machine: bank.name, version: oldBank.version, name: "balances", input: undefined };
+/** The machines of a run, and how its clients use them. */
+interface Program<Machine extends MachineDefinition> {
+  readonly machine: Machine;
+  /** The versions of that machine, in the order in which nodes get them. */
+  readonly versions: readonly MachineDefinition[];
+  /** The machine that its commands call. */
+  readonly called: MachineDefinition;
+  readonly calls: NextCall<Machine>;
+  /** The query to which clients subscribe. */
+  readonly query: string;
+  readonly newStore: () => KeyValueMachine;
+  readonly quota?: QuotaJudge;
+}
 
 /** @param parts parts that replace the real ones */
 export function machineCast(setting: Setting, parts: Partial<HostingParts> = {}): HostingCast {
+  const randomness = setting.randomness.stream("versions");
+  const versions = randomness
+    .sample(banks, randomness.pick([1, 2, 3, 3]))
+    .toSorted((one, other) => one.version - other.version);
+  return castOf(setting, parts, {
+    machine: bank,
+    versions,
+    called: audit,
+    calls: bankCalls,
+    query: "balances",
+    newStore,
+  });
+}
+
+/** The machines are often at their quota, and the leader restarts after it has refused several commands. */
+export function fullMachinesCast(setting: Setting, parts: Partial<HostingParts> = {}): HostingCast {
+  const cast = castOf(setting, parts, {
+    machine: shelf,
+    versions: [shelf],
+    called: counter,
+    calls: shelfCalls,
+    query: "lengths",
+    quota: shelfQuota(setting.report, setting.reached),
+    newStore() {
+      const store = newStore();
+      // No command sets so small a quota.
+      store.revisions?.quota.set({ quotaBytes: shelfQuotaBytes, isQuotaSet: true });
+      return store;
+    },
+  });
+  const restarts = restartsAfter("machines-full-again", setting.randomness.stream("full-restarts"));
+  return { ...cast, aimedFaults: [...(cast.aimedFaults ?? []), ...restarts] };
+}
+
+function castOf<Machine extends MachineDefinition>(
+  setting: Setting,
+  parts: Partial<HostingParts>,
+  program: Program<Machine>,
+): HostingCast {
   const { report, reached } = setting;
+  const { machine, versions } = program;
+  const { dispatcher = (options) => new Dispatcher(options) } = parts;
+  const subscribed = { machine: machine.name, version: machine.version, name: program.query, input: undefined };
   const randomness = setting.randomness.stream("machine-cast");
+  const depositions = new Depositions(setting);
   const clocks = new WallClocks(randomness.stream("wall-clocks"), setting.now);
   const aborts = new Aborts(setting, () => true);
-  const model = new Model(report, reached, aborts);
+  const model = new Model(report, reached, aborts, program.quota);
   const executions = new Executions(model, report, reached);
-  const isUpgrade = randomness.chance(upgradeChance);
-  const upgrade = upgradeOf(setting, () => (isUpgrade ? cast.nodes : []), { firstMs: 600, everyMs: 400 });
+  // An upgrade may begin before the last one has reached all nodes.
+  const apartMs = randomness.pick([200, 1300]);
+  const upgrades = versions
+    .slice(1)
+    .map((_, index) => upgradeOf(setting, () => cast.nodes, { firstMs: 600 + index * apartMs, everyMs: 400 }));
   // New callers come with the first new node.
-  let newest = oldBank.version;
-  const workload = machineWorkload(bank, bankCalls, executions.statesOf, () =>
-    randomness.integer(oldBank.version, newest),
+  let newest = machine.version;
+  const workload = machineWorkload(machine, program.calls, executions.statesOf, () =>
+    randomness.integer(machine.version, newest),
   );
   let members = (): readonly number[] => [];
   const cast: HostingCast = hostingCast(
-    { ...setting, machine: newStore, workload },
+    { ...setting, machine: program.newStore, workload },
     {
       ...parts,
+      dispatcher: (options) => dispatcher({ ...options, executor: depositions.slowed(options) }),
       clocks,
       executions,
       pieceSizes: [20, 20, 50],
       abortOf: aborts.draw,
       codeOf(node) {
-        const code = upgrade.isUpgraded(node) ? bank : oldBank;
+        const code = versions[upgrades.filter((upgrade) => upgrade.isUpgraded(node)).length] ?? machine;
         newest = Math.max(newest, code.version);
-        return [audit, code];
+        return [program.called, code];
       },
       checkedBy: ({ consensus }) => (members = () => consensus.members.members),
       failed: (node, { message }) => report("replicas", `node ${node} raises an alarm: ${message}`),
@@ -54,7 +117,8 @@ export function machineCast(setting: Setting, parts: Partial<HostingParts> = {})
   return {
     ...cast,
     people: cast.people + randomness.integer(0, 2),
-    plannedFaults: upgrade.restarts(),
+    plannedFaults: upgrades.flatMap((upgrade) => upgrade.restarts()),
+    aimedFaults: depositions.faults(),
     newCaller(surroundings) {
       if (++made <= cast.people) return aborts.endingWith(cast.newCaller(surroundings));
       const options = {

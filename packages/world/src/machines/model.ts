@@ -11,6 +11,7 @@ import {
   stepKind,
   utf8,
 } from "@synod/machines/internal";
+import { QuotaExceeded } from "@synod/machines";
 import { writePlainData, type CallName, type MachineDefinition } from "@synod/machines/internal";
 import { ByteReader, ByteWriter, crc32c } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
@@ -27,10 +28,14 @@ import type { CodeRun } from "./simulated-executor.ts";
 /** An answer, or the message of an error. */
 type Outcome = { readonly answer: unknown } | { readonly error: string };
 
+/** Judges whether a command that leads from one state to another was rightly refused for the quota, or rightly taken. */
+export type QuotaJudge = (before: PlainMachines, after: PlainMachines, isRefused: boolean) => void;
+
 export class Model implements Judge {
   readonly #report: Report;
   readonly #reached: Tally;
   readonly #aborts: Pick<Aborts, "has">;
+  readonly #quota: QuotaJudge | undefined;
   #machines: PlainMachines = new Map();
   /** The machines after each number of batches. */
   readonly #states: PlainMachines[] = [this.#machines];
@@ -41,7 +46,8 @@ export class Model implements Judge {
   /** The outcomes that subscribers have got, by their ids. */
   readonly #known = new Map<number, Outcome>();
 
-  constructor(report: Report, reached: Tally, aborts: Pick<Aborts, "has">) {
+  constructor(report: Report, reached: Tally, aborts: Pick<Aborts, "has">, quota?: QuotaJudge) {
+    this.#quota = quota;
     this.#report = report;
     this.#reached = reached;
     this.#aborts = aborts;
@@ -111,6 +117,9 @@ export class Model implements Judge {
         `version ${code.version} of ${code.name} begins, but version ${present} has begun before`,
       );
     this.#reached.count(present === undefined ? "machine-initial" : "machine-migrate");
+    if (present !== undefined && code.version > present + 1) this.#reached.count("machine-versions-skipped");
+    if (present !== undefined && (code.previous?.version ?? 0) > present)
+      this.#reached.count("machine-migrations-chained");
     this.#machines = begun(this.#machines, code);
   }
 
@@ -119,8 +128,13 @@ export class Model implements Judge {
     const call = readCall(new ByteReader(bytes, 1));
     this.#reached.count("machine-command");
     this.#requireVersion(this.#machines, call);
-    const expected = outcomeOf(() => this.#change(this.#machines, call));
-    this.#compare(`the command ${call.shown}`, outcomeIn(new ByteReader(reply)), expected);
+    const before = this.#machines;
+    const expected = outcomeOf(() => this.#change(before, call));
+    const outcome = readOutcome(new ByteReader(reply));
+    const isRefused = this.#quota !== undefined && "error" in outcome && outcome.error instanceof QuotaExceeded;
+    this.#quota?.(before, this.#machines, isRefused);
+    if (isRefused) this.#machines = before;
+    else this.#compare(`the command ${call.shown}`, outcomeIn(new ByteReader(reply)), expected);
   }
 
   #timer(machine: string, id: number): void {

@@ -27,8 +27,24 @@ export interface PlainCall {
 export function begun(machines: PlainMachines, code: MachineDefinition): PlainMachines {
   const old = machines.get(code.name);
   const [state, timers] = structuredClone(old?.roots) ?? [code.initial(), { last: 0, byId: new Map() }];
-  const migrated = old && code.migrate?.(state as never, old.code.version);
-  return new Map(machines).set(code.name, { code, roots: [Object(migrated ?? state), timers] });
+  return new Map(machines).set(code.name, {
+    code,
+    roots: [old ? migrated(state, old.code.version, code) : Object(state), timers],
+  });
+}
+
+/** Each `previous` that is newer than the state converts it first. Each `migrate` is told the version that it gets. */
+function migrated(old: unknown, oldVersion: number, code: MachineDefinition): object {
+  const steps: MachineDefinition[] = [];
+  for (let step: MachineDefinition | undefined = code; step && step.version > oldVersion; step = step.previous)
+    steps.unshift(step);
+  let state = old;
+  let from = oldVersion;
+  for (const { migrate, version } of steps) {
+    state = migrate?.(state as never, from) ?? state;
+    from = version;
+  }
+  return Object(state);
 }
 
 export function withoutTimer(machines: PlainMachines, machine: string, id: number): PlainMachines {

@@ -139,7 +139,9 @@ export function drawSchedule<Message extends { readonly kind: string }, Entry ex
     mayLast: (cut) => leaderNodes !== undefined && reach.allows(cut),
   });
   const hasChanges = changes !== undefined && newAdministrator !== undefined;
-  const timed = hasChanges ? [...others, ...drawChanges(changes, microseconds, others.length)] : others;
+  const drawn = hasChanges ? [...others, ...drawChanges(changes, microseconds, others.length)] : others;
+  const aimed = (cast.aimedFaults ?? []).filter((fault) => kinds.some(({ name }) => name === fault.name));
+  const timed = [...drawn, ...aimed.map((fault, index) => ({ ...fault, index: drawn.length + index }))];
   if (!cornerCases) return timed;
   const setting = {
     kinds: cornerKinds(faults ?? ["all"]),

@@ -18,9 +18,9 @@ test("a run with commands that are not deterministic keeps all rules, and repeat
   expect(runOf({ seed: 1 }).hash).toBe(hash);
 });
 
-test("a rolling deploy refuses no call", () => {
-  const { violation, reached } = runOf({ seed: 0, faults: ["none"] });
-  expect({ violation, reached }).toMatchObject({ violation: undefined, reached: { "machine-migrate": 1 } });
+test("two rolling deploys refuse no call", () => {
+  const { violation, reached } = runOf({ seed: 10, faults: ["none"] });
+  expect({ violation, reached }).toMatchObject({ violation: undefined, reached: { "machine-migrate": 2 } });
   expect(reached).not.toHaveProperty("machine-calls-refused");
 });
 

@@ -52,13 +52,20 @@ export interface Transaction {
   readonly failure: readonly Operation[];
 }
 
+export type LockCommand = { kind: "lock"; name: string; id: number } & (
+  | { call: "take"; size: number; ttlMs: number }
+  | { call: "confirm"; token: number }
+  | { call: "leave" | "break" }
+  | { call: "expire"; renewal: number; clock: number; ageMs: number }
+);
+
 export type Command =
   | Transaction
   | { kind: "set" | "append"; key: string; value: string }
   | { kind: "remove" | "get"; key: string }
   | { kind: "cas"; key: string; expected: string | undefined; value: string }
   | { kind: "begin" }
-  | { kind: "lock" }
+  | LockCommand
   | { kind: "compact"; revision: number }
   | { kind: "grant"; id: bigint; ttlSeconds: number }
   | { kind: "revoke" | "renew"; id: bigint }
@@ -143,14 +150,27 @@ export function readCommand(command: Uint8Array): Command {
     case 16:
       return { kind: "expire", id: bytes.number(8), renewal: bytes.small(8) };
     case 38:
+      return { ...readPlace(bytes), call: "take", size: bytes.small(8), ttlMs: bytes.small(8) };
     case 39:
+      return { ...readPlace(bytes), call: "confirm", token: bytes.small(8) };
     case 40:
     case 41:
+      return { ...readPlace(bytes), call: kind === 40 ? "leave" : "break" };
     case 42:
-      return { kind: "lock" };
+      return {
+        ...readPlace(bytes),
+        call: "expire",
+        renewal: bytes.small(8),
+        clock: bytes.small(8),
+        ageMs: bytes.small(8),
+      };
     default:
       throw new RangeError(`the model knows no command of kind ${kind}`);
   }
+}
+
+function readPlace(bytes: Bytes): Pick<LockCommand, "kind" | "name" | "id"> {
+  return { kind: "lock", name: bytes.text(), id: bytes.small(8) };
 }
 
 function readTransaction(bytes: Bytes): Transaction {

@@ -1,11 +1,14 @@
-/** Runs of Multi-Paxos whose store is often full: its quota has room for two or three of the clients' keys, with short values. */
+/** Runs of Multi-Paxos whose store is often full: its quota has room for three or four of the clients' keys, with short values. */
 import { newStore, StoreError, type KeyValueMachine } from "@synod/machines/internal";
 import { ByteWriter } from "@synod/wire";
 import { keyOverheadBytes, QuotaChecker } from "../../check/quota.ts";
+import { restartsAfter } from "../../faults/restarts.ts";
 import type { Setting } from "../../protocol.ts";
 import { keyValueWorkload } from "../../workloads/key-value.ts";
 import type { Operation, Workload } from "../../workloads/workload.ts";
-import { newMultiProtocol, type MultiProtocol } from "./multi.ts";
+import type { MultiCheckers } from "./checkers.ts";
+import { FillingCaller } from "./filling-caller.ts";
+import { accessOf, newMultiProtocol, type MultiProtocol } from "./multi.ts";
 
 /** The parts of such a run. All are real, unless an exhibit of the museum replaces one. */
 export interface FullStoreParts {
@@ -17,7 +20,7 @@ export function fullStoreCast(
   { newFullStore = newStore }: Partial<FullStoreParts>,
 ): ReturnType<MultiProtocol["cast"]> {
   const randomness = setting.randomness.stream("quota");
-  const quotaBytes = randomness.pick([2, 3, 3]) * keyOverheadBytes + randomness.integer(10, 25);
+  const quotaBytes = randomness.pick([3, 4, 4]) * keyOverheadBytes + randomness.integer(10, 50);
   const checker = new QuotaChecker(quotaBytes, setting.report);
   const machine = (): KeyValueMachine => {
     const store = newFullStore();
@@ -46,6 +49,28 @@ export function fullStoreCast(
     ...keyValueWorkload,
     next: (own, unique) => watched(keyValueWorkload.next(own, unique)),
   };
-  const protocol = newMultiProtocol({ checkedBy: (checkers) => checkers.followRequests(checker) });
-  return protocol.cast({ ...setting, machine, workload });
+  let checkers: MultiCheckers;
+  const cast = newMultiProtocol({
+    checkedBy(own) {
+      checkers = own;
+      own.followRequests(checker);
+    },
+  }).cast({ ...setting, machine, workload });
+  let made = 0;
+  return {
+    ...cast,
+    people: cast.people + 1,
+    aimedFaults: restartsAfter("transactions-full-again", randomness.stream("restarts")),
+    newCaller(surroundings) {
+      if (++made <= cast.people) return cast.newCaller(surroundings);
+      return new FillingCaller({
+        surroundings,
+        access: accessOf(() => checkers.consensus.members.members, setting),
+        askReplica: undefined,
+        checker,
+        watchedSession: (session) => checkers.watchedSession(session),
+        reached: setting.reached,
+      });
+    },
+  };
 }

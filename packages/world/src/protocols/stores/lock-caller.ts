@@ -5,11 +5,15 @@
 import { Cancelled } from "@synod/client";
 import { run, type Lock, type LockLink, type Routine, type takeLock } from "@synod/client/internal/routines";
 import { encodeCas, encodePagedTransaction, readInteger, readPagedReply } from "@synod/store/internal";
+import type { LockQueueChecker } from "../../check/lock-queues.ts";
 import type { LockChecker } from "../../check/locks.ts";
 import { ProcessCaller, type ProcessCallerOptions } from "./process-caller.ts";
 import type { ClientProcess } from "./client-process.ts";
+import { WatchedLink } from "./watched-link.ts";
 
-const keys = ["lock/a", "lock/b"];
+const lockKeys = ["lock/a", "lock/b"];
+/** All clients use one semaphore, so that several wait for it. */
+const semaphoreKeys = ["lock/a"];
 const ignore = (): void => undefined;
 /** These times to live are shorter than in real programs, so that many clients lose a lock within seconds. */
 const ttlMs = { least: 200, most: 1200 };
@@ -19,8 +23,19 @@ const delays: readonly number[] = [1, 50, 3000];
 /** The used part of a lock. */
 export type UsedLock = Pick<Lock, "key" | "token" | "isHeld" | "free">;
 
+/** A request for a lock. */
+interface Attempt {
+  readonly link: WatchedLink;
+  readonly ttlMs: number;
+  /** On the clock of the process. */
+  readonly since: number;
+}
+
 export interface LockCallerOptions extends ProcessCallerOptions {
   readonly checker: LockChecker;
+  readonly queues: LockQueueChecker;
+  /** How many holders each lock may have. */
+  readonly size: number;
   /** Gives access to the locks, through the session of a process. */
   readonly newLink: (process: ClientProcess) => LockLink;
   readonly takeLock: (...asked: Parameters<typeof takeLock>) => Routine<UsedLock>;
@@ -32,6 +47,8 @@ export class LockCaller extends ProcessCaller {
   readonly #options: LockCallerOptions;
   #link: LockLink;
   #written = 0;
+  /** The end of its last pause, on the clock of the process. */
+  #pausedUntil = -Infinity;
 
   constructor(options: LockCallerOptions) {
     super(options);
@@ -56,11 +73,14 @@ export class LockCaller extends ProcessCaller {
       struck("fickleness");
       this.after(randomness.integer(0, 1000), () => giving.abort());
     }
-    const options = { size: 1, ttlMs: randomness.integer(ttlMs.least, ttlMs.most), signal: giving.signal };
-    const key = randomness.pick(keys);
+    const { size, queues } = this.#options;
+    const options = { size, ttlMs: randomness.integer(ttlMs.least, ttlMs.most), signal: giving.signal };
+    const key = randomness.pick(size === 1 ? lockKeys : semaphoreKeys);
+    const link = new WatchedLink(this.#link, key, queues);
+    const attempt = { link, ttlMs: options.ttlMs, since: link.time.now() };
     run(
-      this.#options.takeLock(this.#link, key, options, randomness.next),
-      (lock) => this.#holds(lock, isLast),
+      this.#options.takeLock(link, key, options, randomness.next),
+      (lock) => this.#holds(lock, attempt, isLast),
       (failure) => {
         if (!(failure instanceof Cancelled)) throw failure;
         this.begin();
@@ -68,16 +88,22 @@ export class LockCaller extends ProcessCaller {
     );
   }
 
-  #holds(lock: UsedLock, isLast: boolean): void {
+  #holds(lock: UsedLock, attempt: Attempt, isLast: boolean): void {
     const { checker, reached } = this.#options;
     const { randomness } = this.surroundings;
     reached("locks-taken");
     const ended = checker.takes(lock, this.name);
-    this.#work(lock, isLast ? 1 : randomness.integer(0, 8), () => {
+    this.#work(lock, attempt, isLast ? 1 : randomness.integer(0, 8), () => {
       ended();
       if (isLast) this.satisfied = true;
       else this.begin();
     });
+  }
+
+  #pause(milliseconds: number): void {
+    this.process.pause(milliseconds);
+    // Its clock may be fast.
+    this.#pausedUntil = this.process.time.now() + 1.1 * milliseconds;
   }
 
   /** Writes a key that is never written again. If a watch misses this change, it never reports the key. */
@@ -108,11 +134,13 @@ export class LockCaller extends ProcessCaller {
   }
 
   /** Uses the lock several times, and then releases it, or continues after it is lost, as real programs do. */
-  #work(lock: UsedLock, times: number, over: () => void): void {
+  #work(lock: UsedLock, attempt: Attempt, times: number, over: () => void): void {
     const { checker, reached } = this.#options;
     const { randomness, after, manners, struck } = this.surroundings;
     checker.looks(lock.key);
     if (!lock.isHeld) reached("locks-lost");
+    if (!lock.isHeld && this.#pausedUntil < attempt.since)
+      checker.loses(lock, this.name, attempt.ttlMs, attempt.link.slowestMs);
     if (!lock.isHeld || times === 0) return run(lock.free(), over, over);
     this.#writeOnce();
     const { name } = this;
@@ -126,7 +154,7 @@ export class LockCaller extends ProcessCaller {
       this.#link = this.#options.newLink(this.process);
       return over();
     }
-    if (randomness.chance(0.1)) this.process.pause(randomness.integer(0, 2 * ttlMs.most));
-    this.after(randomness.integer(0, 300), () => this.#work(lock, times - 1, over));
+    if (randomness.chance(0.1)) this.#pause(randomness.integer(0, 2 * ttlMs.most));
+    this.after(randomness.integer(0, 300), () => this.#work(lock, attempt, times - 1, over));
   }
 }

@@ -2,6 +2,8 @@
 import type { Access, ServiceMessage } from "@synod/protocol";
 import type { SessionOptions } from "@synod/client";
 import { takeLock, watch, type LockLink, type Routine } from "@synod/client/internal/routines";
+import type { Randomness } from "../../base/randomness.ts";
+import { LockQueueChecker } from "../../check/lock-queues.ts";
 import { LockChecker } from "../../check/locks.ts";
 import { WatchChecker } from "../../check/watches.ts";
 import type { Caller, CallerSurroundings, Setting } from "../../protocol.ts";
@@ -18,9 +20,11 @@ const prefixes = ["", "a", "done/", "lock/"];
 export interface LockParts {
   takeLock(...asked: Parameters<typeof takeLock>): Routine<UsedLock>;
   watch: typeof watch;
+  /** How many holders each lock of a run may have. With more than one, it is a semaphore. */
+  lockSize(randomness: Randomness): number;
 }
 
-export const realLockParts: LockParts = { takeLock, watch };
+export const realLockParts: LockParts = { takeLock, watch, lockSize: () => 1 };
 
 export interface LockCrowdOptions {
   readonly setting: Setting;
@@ -40,7 +44,9 @@ export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOpt
   const randomness = setting.randomness.stream("locks");
   if (machine !== undefined || workload !== undefined || !checkers.hasRevisions) return [];
   if (!(locksAndWatches ?? randomness.chance(chance))) return [];
-  const locks = new LockChecker(report);
+  const size = parts.lockSize(randomness.stream("size"));
+  const locks = new LockChecker(report, size);
+  const queues = checkers.followRequests(new LockQueueChecker(setting.now, report, reached));
   const written = checkers.recordWrites();
   const count = (name: string): void => reached.count(name);
   const newLink = (process: ClientProcess): LockLink => ({
@@ -56,6 +62,8 @@ export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOpt
       access: access(),
       askReplica,
       checker: locks,
+      queues,
+      size,
       newLink,
       takeLock: parts.takeLock,
       reached: count,
@@ -70,6 +78,6 @@ export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOpt
       watch: parts.watch,
       reached: count,
     });
-  const lockPeople = Array.from({ length: randomness.integer(2, 3) }, () => newLockCaller);
+  const lockPeople = Array.from({ length: randomness.integer(2, 3) + 2 * (size - 1) }, () => newLockCaller);
   return [...lockPeople, ...Array.from({ length: randomness.integer(1, 2) }, () => newWatchCaller)];
 }

@@ -27,6 +27,14 @@ export function drawTransaction(randomness: Randomness, known: Knowledge, depth 
   };
 }
 
+/** Deletes one key and puts others, so a full store may have room for it only because of the delete. */
+export function drawExchange(randomness: Randomness, value: Uint8Array): Transaction {
+  const success = randomness
+    .sample(keys, randomness.integer(2, 3))
+    .map((key, index): Operation => (index === 0 ? { kind: "delete", key } : { kind: "put", key, value }));
+  return { compare: [], success, failure: [] };
+}
+
 function drawRange(randomness: Randomness): KeyRange {
   return { key: randomness.pick(keys), end: randomness.chance(0.3) ? randomness.pick(ends) : undefined };
 }
