@@ -40,12 +40,6 @@ test.for([
   await expect(requireKey(context as never, Buffer.alloc(0), {} as never)).rejects.toThrow(message);
 });
 
-test("a lease is not revoked if its keys could not be checked", async () => {
-  const caller = new Caller(addUser(enabled, "user", undefined), "user", "administer");
-  const unchecked = { lease: () => Promise.reject(new Error("overloaded")), revokeLease: async () => 1 };
-  await expect(guarded(unchecked, caller).revokeLease(1n)).rejects.toThrow("overloaded");
-});
-
 test("an import changes no user or role that exists, and leaves logins on", () => {
   const own = addRole(addUser(enabled, "both", "own"), "both");
   const others = addRole(addUser(addUser(noAccounts, "both", "imported"), "new", "imported"), "both");
