@@ -3,13 +3,13 @@
  * counts. Their roles, hosts, rings and logs are those of a cluster with one thread for each node. Time passes only
  * when `tick` is called.
  */
-import { Connection, KeyValueClient } from "@synod/client";
 import { clientsEndpoint, endpointOf, loadProtocol, routes, type AnyMessage } from "@synod/actors/internal";
+import { Connection, KeyValueClient } from "@synod/client";
 import { Host } from "@synod/driver";
-import { newStore } from "@synod/machines";
 import { addressOf, tickMilliseconds } from "@synod/protocol";
 import { MemoryLog, MemorySnapshots, newMemoryLogArea, newMemorySnapshotArea, type Log } from "@synod/storage";
 import { changeBuffers } from "@synod/storage/internal";
+import { newStore } from "@synod/store";
 import type { Endpoint } from "@synod/transports";
 import { MessagePortTransport, newPath } from "@synod/transports/message-port";
 import { newCodec } from "@synod/wire";

@@ -1,8 +1,8 @@
 /** Runs one role in a worker thread: the role itself, its driver and its storage. */
+import type { Host, SnapshotRefusal } from "@synod/driver/internal";
 import { addressOf } from "@synod/protocol";
 import type { AnyMessage, Clock, NodeRole, Random, RoleStatus, Signatures } from "@synod/protocol";
-import type { Host, SnapshotRefusal } from "@synod/driver/internal";
-import type { MachineError, StateMachine } from "@synod/machines";
+import type { MachineError, StateMachine } from "@synod/replica";
 import {
   FileLog,
   FileSnapshots,
@@ -20,8 +20,8 @@ import type { Codec } from "@synod/wire";
 import { join } from "node:path";
 import type { RoleFolder, RoleRecovery, RoleStorage, WorkerSettings } from "./control.ts";
 import type { MemberFacts } from "./member-facts.ts";
-import { lacksFiles } from "./passing-failures.ts";
 import { NodeStarts } from "./node-starts.ts";
+import { lacksFiles } from "./passing-failures.ts";
 import type { ActorContext as RoleContext, RunnableProtocol } from "./protocols/hosted.ts";
 import type { Pulse } from "./pulse.ts";
 import { usageOf } from "./store-usage.ts";

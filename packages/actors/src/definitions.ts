@@ -1,7 +1,8 @@
 /** Imports the modules with defined machines into a worker thread, or into a command that replays a log. */
-import { builtInMachines, setDefinitionLoader, variantOf } from "@synod/machines/internal";
+import { setDefinitionLoader, variantOf } from "@synod/machines/internal";
 import type { DefinitionLoader, MachineDefinition } from "@synod/machines/internal";
 import { errorMessage, isThere } from "@synod/storage/internal";
+import { builtInMachines } from "@synod/workflows/internal";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { realpathSync, statSync } from "node:fs";
 import { fileURLToPath } from "node:url";

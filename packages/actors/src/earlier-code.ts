@@ -1,5 +1,6 @@
 /** Up to format 5, replicas ran the commands of users' machines. Only the replay of such a log imports their modules beside a replica. */
-import { MachineError, type EarlierCodeOf } from "@synod/machines/internal";
+import type { EarlierCodeOf } from "@synod/node-state/internal";
+import { MachineError } from "@synod/replica/internal";
 import { errorMessage } from "@synod/storage/internal";
 import type { DefinitionsModule } from "./control.ts";
 import { importDefinitions } from "./definitions.ts";

@@ -2,8 +2,10 @@
  * What the members say about themselves: which store and machines they can run, and which quota they wish. The leader's replica
  * proposes what follows from that, so that it is decided through the log.
  */
-import { codeFacts } from "@synod/driver/internal";
-import { StoreWithMachines, type Need, type StateMachine } from "@synod/machines/internal";
+import { codeFacts } from "@synod/executor/internal";
+import type { Need } from "@synod/machines/internal";
+import { StoreWithMachines } from "@synod/node-state/internal";
+import type { StateMachine } from "@synod/replica/internal";
 import { storeFormat, storeMachine, type KeyValueMachine, type QuotaWish, type Write } from "@synod/store/internal";
 
 export type Facts = Readonly<Record<string, unknown>>;

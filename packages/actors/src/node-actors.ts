@@ -1,8 +1,11 @@
 /** The actors of one node in a worker thread: starts and stops them, and tells the supervisor about their events. */
+import type { Need } from "@synod/machines/internal";
+import { StoreWithMachines } from "@synod/node-state/internal";
 import { tickMilliseconds, type NodeRole } from "@synod/protocol";
-import { StoreWithMachines, type KeyValueMachine, type Need, type StateMachine } from "@synod/machines/internal";
+import type { StateMachine } from "@synod/replica/internal";
 import { StorageError } from "@synod/storage";
 import { DisplacedLog } from "@synod/storage/internal";
+import type { KeyValueMachine } from "@synod/store/internal";
 import assert from "node:assert";
 import { performance } from "node:perf_hooks";
 import { newActor, type Actor, type ActorContext } from "./actor.ts";

@@ -2,7 +2,7 @@
  * The time of a node, in memory that its threads share. It is the machine's time of day, until the node has compared that with other
  * nodes. From then on it runs on a clock that cannot jump, so no thread uses a jump before the others have confirmed it.
  */
-import type { TimeSource } from "@synod/machines/internal";
+import type { TimeSource } from "@synod/node-state/internal";
 import { hrtime } from "node:process";
 
 const field = { source: 0, offsetMs: 1, firstDeadlineMs: 2, end: 3 } as const;

@@ -1,5 +1,5 @@
 /** The size and the quota of a node's store, for the status of its learner. */
-import type { StoreWithMachines } from "@synod/machines/internal";
+import type { StoreWithMachines } from "@synod/node-state/internal";
 import type { RoleStatus } from "@synod/protocol";
 import { encodeStatus, readStatus } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";

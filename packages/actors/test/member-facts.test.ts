@@ -1,4 +1,4 @@
-import { newKeyValueMachine } from "@synod/machines";
+import { newKeyValueMachine } from "@synod/store";
 import { expect, test } from "vitest";
 import { MemberFacts } from "../src/member-facts.ts";
 

@@ -6,8 +6,12 @@
  *
  * Each request has the token in its header `authorization`. Any other status than 200 comes with a Refusal.
  */
-import type { JobCounts, JobState, RunState, RunSummary, StepStatus } from "@synod/client";
-import type { LockSummary, MachineSummary, QueueSummary, ScheduleSummary, WorkflowSummary } from "@synod/client";
+import type { LockSummary } from "@synod/client";
+import type { MachineSummary } from "@synod/executor/internal";
+import type { QueueSummary, ScheduleSummary } from "@synod/jobs/internal";
+import type { JobCounts, JobState } from "@synod/jobs/internal/worker";
+import type { RunState, RunSummary, WorkflowSummary } from "@synod/workflows/internal";
+import type { StepStatus } from "@synod/workflows/internal/worker";
 
 export type { JobState, QueueSummary, ScheduleSummary, WorkflowSummary, RunState, RunSummary, StepStatus };
 

@@ -1,12 +1,12 @@
 /**
  * The errors with which the program ends: one line that says what failed, where, and what to do. The exit code is 1.
  */
+import { TaggedError } from "@synod/calls/internal";
+import { showError } from "@synod/client/internal/prompt";
 import type { StartError } from "@synod/cluster";
-import { TaggedError } from "@synod/client/internal";
 import * as Effect from "effect/Effect";
 import * as Runtime from "effect/Runtime";
 import * as CliError from "effect/cli/CliError";
-import { showError } from "@synod/client/internal/prompt";
 
 export class ProgramError extends TaggedError("ProgramError")<{
   readonly message: string;

@@ -1,9 +1,10 @@
 /**
  * Prints the output of a command. It waits for a slow reader, and ends the command when the reader has gone.
  */
+import { visible } from "@synod/calls/internal";
+import { visibleData } from "@synod/client/internal/prompt";
 import * as Effect from "effect/Effect";
 import { ProgramError, ReaderGone } from "./failure.ts";
-import { visible, visibleData } from "@synod/client/internal/prompt";
 
 /** Without a listener, an error of stdout would end the process. Errors are reported to the callers that print. */
 const ignoreError = (): void => undefined;

@@ -3,6 +3,7 @@
  * the request until the change applies or is refused. Repeating is harmless: if the change has already been made, the
  * answer says so.
  */
+import { type CallOptions, queryOptions, requireKnown, ChangeRefused, NoQuorum, Timeout } from "@synod/calls/internal";
 import { addressOf, changeRefusals, type Change, type ChangeRefusal } from "@synod/protocol/internal";
 import type {
   ChangeRefused as Refusal,
@@ -10,10 +11,7 @@ import type {
   ReconfigurationMessage,
   Redirect,
 } from "@synod/protocol/internal";
-import type { CallOptions } from "./base/admission.ts";
-import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls, type Call } from "./base/calls.ts";
-import { ChangeRefused, NoQuorum, Timeout } from "./errors.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
 import { unreachableLeader } from "./base/unreachable-leader.ts";
 import { nodeAfter } from "./session/target.ts";

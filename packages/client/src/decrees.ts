@@ -2,15 +2,13 @@
  * A client of named decisions. It proposes a value for a name, and gets the value that was chosen for this name: its
  * own, or an earlier one of another client.
  */
+import { type CallOptions, queryOptions, requireKnown, Overloaded } from "@synod/calls/internal";
 import { addressOf, nodeOf, type Address, type DecreeMessage } from "@synod/protocol";
-import type { CallOptions } from "./base/admission.ts";
-import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls, type Call } from "./base/calls.ts";
-import { Overloaded } from "./errors.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
+import { decodeText, encodeShortKey, encodeShortValue } from "./base/texts.ts";
 import { waitMsOf } from "./session/outstanding.ts";
 import { nodeAfter } from "./session/target.ts";
-import { decodeText, encodeShortKey, encodeShortValue } from "./base/texts.ts";
 
 export interface DecreeClientOptions extends ClientPlace {
   /** The nodes, each of which has a proposer and a learner. */

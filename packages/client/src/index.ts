@@ -3,18 +3,26 @@
  * and `primary-backup.ts`. `base/` contains the common parts, and `session/` what a replicated state machine needs.
  */
 export { AdministratorClient, type AdministratorOptions, type ChangeMade } from "./administrator.ts";
-export type { CallOptions, QueryOptions } from "./base/admission.ts";
+export type { CallOptions, QueryOptions } from "@synod/calls/internal";
 export type { Attempt } from "./key-value/attempt.ts";
 export type { Changes, ChangesOptions } from "./key-value/changes.ts";
 export { Connection, type ConnectionOptions } from "./session/connection.ts";
 export { DecreeClient, type DecreeClientOptions } from "./decrees.ts";
 export { KeyValue, type ElectionEffects } from "./effect/key-value.ts";
 export type { StoreEffects, StoreFailure } from "./effect/store.ts";
-export { NoQuorum, Timeout, Overloaded, Cancelled, SessionExpired, TransactionExpired } from "./errors.ts";
-export { CommandRefused, UnreadableReply, MachineHalted, NotPermitted, MessagesMissed } from "./errors.ts";
-export { ChangesMissed, BarrierMissed, LockLost, JobLost, InvalidValue, WrongService, Closed } from "./errors.ts";
-export { ChangeRefused } from "./errors.ts";
-export type { ClientError } from "./errors.ts";
+export { NoQuorum, Timeout, Overloaded, Cancelled, SessionExpired, TransactionExpired } from "@synod/calls/internal";
+export { CommandRefused, UnreadableReply, MachineHalted, NotPermitted, MessagesMissed } from "@synod/calls/internal";
+export {
+  ChangesMissed,
+  BarrierMissed,
+  LockLost,
+  JobLost,
+  InvalidValue,
+  WrongService,
+  Closed,
+} from "@synod/calls/internal";
+export { ChangeRefused } from "@synod/calls/internal";
+export type { ClientError } from "@synod/calls/internal";
 export type { FollowOptions } from "./messages/following.ts";
 export type { ClientPlace, ClientBase } from "./base/client-base.ts";
 export { KeyValueClient } from "./key-value/key-value.ts";
@@ -31,7 +39,8 @@ export type { MessageBatch, MessageView, VisitMessage } from "./messages/message
 export type { WriteMessage } from "./messages/message-writer.ts";
 export { MulticastClient, type MulticastClientOptions } from "./messages/multicast.ts";
 export { PrimaryClient } from "./primary-backup.ts";
-export { LimitError, StoreError, type StoreErrorReason } from "@synod/machines";
+export { LimitError } from "@synod/replica";
+export { StoreError, type StoreErrorReason } from "@synod/store";
 export type {
   Comparison,
   ComparisonTarget,
@@ -39,16 +48,9 @@ export type {
   KeyChange,
   KeyRange,
   KeyRecord,
-} from "@synod/machines/internal";
-export type {
-  LeaseRecord,
-  Operation,
-  OperationReply,
-  OrderBy,
-  PutOperation,
-  RangeReply,
-} from "@synod/machines/internal";
-export type { RangeRequest, Retention, RevisionChanges, Transaction, TransactionReply } from "@synod/machines";
+} from "@synod/store/internal";
+export type { LeaseRecord, Operation, OperationReply, OrderBy, PutOperation, RangeReply } from "@synod/store/internal";
+export type { RangeRequest, Retention, RevisionChanges, Transaction, TransactionReply } from "@synod/store";
 export type { CoordinationClient } from "./key-value/coordination.ts";
 export type { BarrierOptions } from "./key-value/barrier.ts";
 export type { Registration, RegistrationOptions } from "./key-value/registration.ts";
@@ -64,22 +66,24 @@ export type { ClusterStatus, RoleState } from "./status.ts";
 export type { LeaseTerms, RangeQuery } from "./key-value/store.ts";
 export { TransactionClient, type TransactionClientOptions } from "./transactions.ts";
 export type { Change, WatchOptions } from "./key-value/watching.ts";
-export type { ClientOf } from "./machines/types.ts";
-export { CallAborted, InvalidInput, QuotaExceeded } from "@synod/machines";
-export type { CloseOptions } from "./jobs/handlers.ts";
+export type { ClientOf } from "@synod/calls/internal";
+export { CallAborted, InvalidInput, QuotaExceeded } from "@synod/machines/internal";
+export type { CloseOptions } from "@synod/jobs/internal/worker";
 export type { AddedJob, JobOptions } from "@synod/machines/internal";
-export type { AddOptions, DeadLetter, Job, JobCounts } from "./jobs/queue.ts";
-export type { CompletedJob, JobInfo, JobListOptions, JobState } from "./jobs/queue.ts";
-export type { Queue, QueueOptions, QueueWorker, WorkOptions } from "./jobs/queue.ts";
-export type { Schedule, ScheduledRun, ScheduleOptions } from "./jobs/schedule.ts";
+export type { AddOptions, DeadLetter, Job, JobCounts } from "@synod/jobs/internal/worker";
+export type { CompletedJob, JobInfo, JobListOptions, JobState } from "@synod/jobs/internal/worker";
+export type { Queue, QueueOptions, QueueWorker, WorkOptions } from "@synod/jobs/internal/worker";
+export type { Schedule, ScheduledRun, ScheduleOptions } from "@synod/jobs/internal/worker";
 export { FinalError, QueueFull } from "@synod/machines/internal";
-export type { ScheduleHandler } from "./jobs/schedule.ts";
-export type { Run, SignalSchemas, StartedRun, StepAttempt, StepOptions } from "./workflows/types.ts";
-export type { WorkflowOptions } from "./workflows/types.ts";
-export type { RunStatus, StartOptions, StepStatus, Workflow, WorkflowOf } from "./workflows/workflow.ts";
-export type { RunState, RunSummary, StepKind } from "@synod/machines/internal";
-export { RunCancelled, RunNotFound, StepTimeout } from "@synod/machines";
+export type { ScheduleHandler } from "@synod/jobs/internal/worker";
+export type { Run, SignalSchemas, StartedRun, StepAttempt, StepOptions } from "@synod/workflows/internal/worker";
+export type { WorkflowOptions } from "@synod/workflows/internal/worker";
+export type { RunStatus, StartOptions, StepStatus, Workflow, WorkflowOf } from "@synod/workflows/internal/worker";
+export type { RunState, RunSummary, StepKind } from "@synod/workflows/internal";
+export { RunCancelled, RunNotFound, StepTimeout } from "@synod/machines/internal";
 export type { Inspector, LockClient, LockSummary, StateOptions } from "./inspection/inspector.ts";
-export type { MachineSummary, QueueSummary, ScheduleSummary, WorkflowSummary } from "@synod/machines/internal";
-export type { StateEntry, StateKey, StatePage, ValueKind, ValueSummary } from "@synod/machines/internal";
-export type { CancelOptions, RunListOptions } from "./workflows/workflow.ts";
+export type { MachineSummary } from "@synod/executor/internal";
+export type { QueueSummary, ScheduleSummary } from "@synod/jobs/internal";
+export type { WorkflowSummary } from "@synod/workflows/internal";
+export type { StateEntry, StateKey, StatePage, ValueKind, ValueSummary } from "@synod/executor/internal";
+export type { CancelOptions, RunListOptions } from "@synod/workflows/internal/worker";

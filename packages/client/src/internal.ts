@@ -1,6 +1,5 @@
 /** The public names, and those that only Synod's own packages use, which may change in any release. */
 export * from "./index.ts";
-export { admit, defaultDeadlineMs } from "./base/admission.ts";
 export * from "./base/client-base.ts";
 export { ClientBase } from "./base/client-base.ts";
 export { LocalClients } from "./local-clients.ts";
@@ -12,20 +11,13 @@ export { CoordinationClient } from "./key-value/coordination.ts";
 export * from "./remote/errors.ts";
 export * from "./status.ts";
 export { StoreClient } from "./key-value/store.ts";
-export type { AnswerOf, InputOf, NamesOf, SchemaOf } from "@synod/machines/internal";
 export { LeaseQueue, type QueueEntry, type QueueStore } from "./key-value/lease-queue.ts";
 export { internalsOf, type StoreInternals } from "./key-value/internals.ts";
 export { keyRangeOf } from "./key-value/requests.ts";
 export { pagesOf } from "./key-value/local-pages.ts";
-export { abortedBy, type Signal } from "./base/abort-listeners.ts";
 export { commitNothing, connectWith, generationOf } from "./remote/connect.ts";
-export { nearest } from "./base/nearest.ts";
 export { MachineClients } from "./machines/machine-clients.ts";
-export { requireKnown, warnOfMisspelled, type Known } from "./base/known-options.ts";
-export { JobClients } from "./jobs/job-clients.ts";
-export { WorkflowRunner } from "./workflows/runner.ts";
-export { jobPages } from "./jobs/job-pages.ts";
-export { infoOf } from "./jobs/queue.ts";
+export { JobClients } from "./machines/job-clients.ts";
 export { witnessesOf } from "./prompt/witness-nodes.ts";
 export { standingOf } from "./prompt/standing.ts";
 export { membersIn } from "./status.ts";
@@ -38,9 +30,7 @@ export type { ReplicatedStore, StoreCallOptions, WaitOptions } from "./key-value
 export { mayReadAgain, readRange, tellPages, type ReadPage } from "./key-value/whole-range.ts";
 export { isWhole, readWhole } from "./key-value/whole-reply.ts";
 export { describeLease, listLeases } from "./key-value/lease-reads.ts";
-export { eachOf, promiseOf, resultOf } from "./base/routine.ts";
 export { recordOf, type RecordClient } from "./remote/records.ts";
 export { Inspector } from "./inspection/inspector.ts";
 export { fromReadableJson, toReadableJson, type ReadableJson } from "./inspection/readable-json.ts";
 export { NameNotFound } from "./inspection/name-not-found.ts";
-export { TaggedError } from "./base/tagged-error.ts";

@@ -4,11 +4,10 @@
  * Only one request is under way at a time, in the order of the calls, because the servers remember only the last write
  * of each client.
  */
+import { type CallOptions, queryOptions, requireKnown } from "@synod/calls/internal";
 import { addressOf, type Address } from "@synod/protocol";
 import * as commit from "@synod/protocol/internal/commit";
 import { performance } from "node:perf_hooks";
-import type { CallOptions } from "./base/admission.ts";
-import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls, type Call } from "./base/calls.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
 import { decodeText, encodeShortKey, encodeShortValue } from "./base/texts.ts";

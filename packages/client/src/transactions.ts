@@ -2,12 +2,11 @@
  * A client of transactions over participants. It gives each transaction a number, writes keys at the participants that
  * store them, and commits all writes or none.
  */
+import { queryOptions, requireKnown, CommandRefused, Overloaded, TransactionExpired } from "@synod/calls/internal";
+import type { CallOptions } from "@synod/calls/internal";
 import { addressOf, ballotOwner, limits, nodeOf, roleOf, type Address, type NodeRole } from "@synod/protocol";
 import * as commit from "@synod/protocol/internal/commit";
-import type { CallOptions } from "./base/admission.ts";
-import { queryOptions, requireKnown } from "./base/known-options.ts";
 import { Calls } from "./base/calls.ts";
-import { CommandRefused, Overloaded, TransactionExpired } from "./errors.ts";
 import { ClientBase, type ClientPlace } from "./base/client-base.ts";
 import { decodeText, encodeShortKey, encodeShortValue } from "./base/texts.ts";
 

@@ -1,10 +1,11 @@
 /**
  * Tests an administrator. The test decides how the proposers answer.
  */
+import { Cancelled, ChangeRefused, Closed, NoQuorum, Timeout } from "@synod/calls/internal";
 import { addressOf, changeRefusals, nodeOf, type Reconfigure, type Transfer } from "@synod/protocol/internal";
 import * as multi from "@synod/protocol/multi";
 import { expect, test } from "vitest";
-import { AdministratorClient, Cancelled, ChangeRefused, Closed, NoQuorum, Timeout } from "../src/index.ts";
+import { AdministratorClient } from "../src/index.ts";
 import { answerTo, failureOf } from "./client-time.ts";
 import { scriptedNodes, type ScriptedOptions } from "./scripted-nodes.ts";
 

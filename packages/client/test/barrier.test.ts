@@ -1,5 +1,6 @@
+import { BarrierMissed, Cancelled, Closed, SessionExpired } from "@synod/calls/internal";
 import { expect, test, vi } from "vitest";
-import { BarrierMissed, Cancelled, Closed, KeyValueClient, SessionExpired } from "../src/index.ts";
+import { KeyValueClient } from "../src/index.ts";
 import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 

@@ -1,11 +1,10 @@
 /**
  * Tests calls alone: the test provides the clock and the nodes.
  */
+import { type CallOptions, Cancelled, ChangeRefused, Closed, Overloaded, Timeout } from "@synod/calls/internal";
 import { limits } from "@synod/protocol";
 import { expect, test } from "vitest";
-import type { CallOptions } from "../src/base/admission.ts";
 import { Calls, type CallsOptions } from "../src/base/calls.ts";
-import { Cancelled, ChangeRefused, Closed, Overloaded, Timeout } from "../src/index.ts";
 import { nodeAfter } from "../src/session/target.ts";
 import { countedSignal } from "./counted-signal.ts";
 

@@ -1,8 +1,9 @@
-import { newStore } from "@synod/machines";
+import { Cancelled, Closed, SessionExpired } from "@synod/calls/internal";
+import { newStore } from "@synod/store";
 import * as Effect from "effect/Effect";
 import * as Fiber from "effect/Fiber";
 import { describe, expect, test, vi } from "vitest";
-import { Cancelled, Closed, KeyValue, KeyValueClient, SessionExpired } from "../src/index.ts";
+import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { after, answerTo, heldTime } from "./client-time.ts";
 import { connectToOneNode, sizeOf } from "./one-node.ts";
 

@@ -1,5 +1,6 @@
-import { newStore as newMachine, Replica, StoreError, type HistoryPage } from "@synod/machines";
-import { encodeTransaction } from "@synod/machines/internal";
+import { Replica } from "@synod/replica";
+import { newStore as newMachine, StoreError, type HistoryPage } from "@synod/store";
+import { encodeTransaction } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { Changes } from "../src/key-value/changes.ts";

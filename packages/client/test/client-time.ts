@@ -2,9 +2,9 @@
  * Time for tests of clients. It passes only while a test waits for an answer, and messages arrive meanwhile. So a busy
  * machine changes nothing.
  */
+import type { Time } from "@synod/calls/internal";
 import { tickMilliseconds } from "@synod/protocol";
 import { setImmediate } from "node:timers/promises";
-import type { Time } from "../src/base/time.ts";
 
 let now = 0;
 /** A repeated function, and the time of its next run. */

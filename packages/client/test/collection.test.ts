@@ -1,3 +1,4 @@
+import { InvalidValue } from "@synod/calls/internal";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
 import type { StandardSchemaV1 } from "effect/StandardSchema";
@@ -5,7 +6,7 @@ import * as Stream from "effect/Stream";
 import * as v from "valibot";
 import { describe, expect, expectTypeOf, test } from "vitest";
 import { z } from "zod";
-import { InvalidValue, KeyValue, KeyValueClient, type Collection } from "../src/index.ts";
+import { KeyValue, KeyValueClient, type Collection } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const newClient = (): KeyValueClient => new KeyValueClient(connectToOneNode().connection);

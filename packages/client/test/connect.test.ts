@@ -1,6 +1,7 @@
 /**
  * Tests connections to a node in another process, which the test simulates.
  */
+import { Closed } from "@synod/calls/internal";
 import { leaderAccess } from "@synod/protocol";
 import { endpointOfNode, freePorts, NetworkTransport, parsePlace } from "@synod/transports/internal/network";
 import { once } from "node:events";
@@ -8,7 +9,7 @@ import { createConnection, createServer, type AddressInfo } from "node:net";
 import { pipeline } from "node:stream";
 import { MessageChannel } from "node:worker_threads";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Closed, connect, Unreachable } from "../src/index.ts";
+import { connect, Unreachable } from "../src/index.ts";
 import { ClientNetwork } from "../src/remote/network.ts";
 
 /** A node that accepts every client and then stays silent. Returns its address. */

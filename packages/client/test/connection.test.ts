@@ -1,10 +1,10 @@
+import { Closed, Timeout, rareTickMs } from "@synod/calls/internal";
+import { encodePut } from "@synod/store";
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { encodePut } from "@synod/machines";
 import { afterEach, expect, test, vi } from "vitest";
-import { Closed, KeyValueClient, Timeout } from "../src/index.ts";
-import { rareTickMs } from "../src/base/time.ts";
+import { KeyValueClient } from "../src/index.ts";
 import { countedTime, pass } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 

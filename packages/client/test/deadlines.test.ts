@@ -1,7 +1,10 @@
-import { firstEntryOf, newStore, Replica, StoreWithMachines } from "@synod/machines/internal";
+import { LockLost } from "@synod/calls/internal";
+import { firstEntryOf, StoreWithMachines } from "@synod/node-state/internal";
 import { addressOf } from "@synod/protocol";
+import { Replica } from "@synod/replica/internal";
+import { newStore } from "@synod/store/internal";
 import { expect, test } from "vitest";
-import { KeyValueClient, LockLost } from "../src/index.ts";
+import { KeyValueClient } from "../src/index.ts";
 import { answerTo, failureOf, heldTime, pass } from "./client-time.ts";
 import { connectToOneNode, sizeOf } from "./one-node.ts";
 

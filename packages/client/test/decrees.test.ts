@@ -1,10 +1,12 @@
 /**
  * Tests a client of named decisions. The test decides how the nodes answer.
  */
+import { Closed, CommandRefused, Overloaded, UnreadableReply } from "@synod/calls/internal";
 import { addressOf, limits, nodeOf, roleOf } from "@synod/protocol";
 import * as basic from "@synod/protocol/basic";
+import { LimitError } from "@synod/replica";
 import { expect, test } from "vitest";
-import { Closed, CommandRefused, DecreeClient, LimitError, Overloaded, UnreadableReply } from "../src/index.ts";
+import { DecreeClient } from "../src/index.ts";
 import { after, answerTo, failureOf, pass } from "./client-time.ts";
 import { scriptedNodes, type ScriptedOptions } from "./scripted-nodes.ts";
 

@@ -1,15 +1,7 @@
-import { LimitError, StoreError } from "@synod/machines";
-import * as Cause from "effect/Cause";
-import * as Effect from "effect/Effect";
-import * as Exit from "effect/Exit";
-import * as Fiber from "effect/Fiber";
-import { expect, test } from "vitest";
 import {
   Cancelled,
   Closed,
   CommandRefused,
-  KeyValue,
-  KeyValueClient,
   MachineHalted,
   NoQuorum,
   NotPermitted,
@@ -17,9 +9,17 @@ import {
   SessionExpired,
   Timeout,
   UnreadableReply,
-  type CallOptions,
-} from "../src/index.ts";
+} from "@synod/calls/internal";
+import type { CallOptions } from "@synod/calls/internal";
+import { LimitError } from "@synod/replica";
+import { StoreError } from "@synod/store";
+import * as Cause from "effect/Cause";
+import * as Effect from "effect/Effect";
+import * as Exit from "effect/Exit";
+import * as Fiber from "effect/Fiber";
+import { expect, test } from "vitest";
 import { scheduleOf } from "../src/effect/index.ts";
+import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 /** A client whose puts behave as the test says. */

@@ -1,8 +1,9 @@
-import { withoutSessions } from "@synod/machines/internal";
+import { Closed } from "@synod/calls/internal";
+import { withoutSessions } from "@synod/node-state/internal";
 import * as Effect from "effect/Effect";
 import * as Stream from "effect/Stream";
 import { expect, test } from "vitest";
-import { Closed, KeyValue, KeyValueClient, type LockHolder } from "../src/index.ts";
+import { KeyValue, KeyValueClient, type LockHolder } from "../src/index.ts";
 import { after, answerTo, heldTime, pass } from "./client-time.ts";
 import { connectToOneNode, leaveDeadPlace } from "./one-node.ts";
 

@@ -1,10 +1,12 @@
 /** Tests keys that expire, prefixes, transactions with optional parts, unknown options, and answers in JSON. */
-import { StoreError } from "@synod/machines";
+import { LockLost } from "@synod/calls/internal";
+import { LimitError } from "@synod/replica";
+import { StoreError } from "@synod/store";
 import * as Effect from "effect/Effect";
 import fc from "fast-check";
 import assert from "node:assert/strict";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { KeyValue, KeyValueClient, LimitError, LockLost } from "../src/index.ts";
+import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const newClient = (): KeyValueClient => new KeyValueClient(connectToOneNode().connection);

@@ -1,4 +1,5 @@
-import { defineMachine, LimitError } from "@synod/machines";
+import { defineMachine } from "@synod/machines";
+import { LimitError } from "@synod/replica";
 import { inspect, isDeepStrictEqual } from "node:util";
 import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";

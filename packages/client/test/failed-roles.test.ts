@@ -1,9 +1,9 @@
 /** Tests that a client finds the roles that work, also if its callers wait only briefly. */
-import { encodeGet, readValue } from "@synod/machines";
-import { encodeHalted } from "@synod/machines/internal";
+import type { QueryOptions } from "@synod/calls/internal";
 import { addressOf, leaderAccess, nodeOf, type Address, type ServiceMessage } from "@synod/protocol";
+import { encodeHalted } from "@synod/replica/internal";
+import { encodeGet, readValue } from "@synod/store";
 import { describe, expect, test } from "vitest";
-import type { QueryOptions } from "../src/index.ts";
 import { nodesOf, replyToAt, ScriptedCluster, ticketOf, type Sent } from "./scripted-cluster.ts";
 
 /** Three nodes that refuse at once, or answer after `delayMs`, unless a role that they need has failed. The client begins with node 1. */

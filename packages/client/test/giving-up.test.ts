@@ -1,7 +1,7 @@
-import { encodePut, readOk } from "@synod/machines";
+import { Cancelled, NoQuorum, Overloaded, Timeout } from "@synod/calls/internal";
 import { leaderAccess, limits } from "@synod/protocol";
+import { encodePut, readOk } from "@synod/store";
 import { expect, test } from "vitest";
-import { Cancelled, NoQuorum, Overloaded, Timeout } from "../src/index.ts";
 import { countedSignal } from "./counted-signal.ts";
 import { nodesOf, requests, ScriptedCluster, ticketOf } from "./scripted-cluster.ts";
 

@@ -1,6 +1,6 @@
+import type { StateKey } from "@synod/executor/internal";
 import { defineMachine } from "@synod/machines";
 import { describe, expect, test } from "vitest";
-import type { StateKey } from "../src/index.ts";
 import { fromReadableJson, toReadableJson } from "../src/inspection/readable-json.ts";
 import { testCluster } from "../src/testing/index.ts";
 

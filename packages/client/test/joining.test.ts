@@ -1,5 +1,5 @@
+import { ChangeRefused } from "@synod/calls/internal";
 import { afterEach, expect, test, vi } from "vitest";
-import { ChangeRefused } from "../src/errors.ts";
 import { whileCopying } from "../src/remote/joining.ts";
 import type { RoleState } from "../src/status.ts";
 

@@ -1,8 +1,9 @@
 /**
  * Tests the valid forms of keys and values, and the forms in which they are returned.
  */
+import { CommandRefused, UnreadableReply } from "@synod/calls/internal";
 import { expect, test, vi } from "vitest";
-import { CommandRefused, KeyValueClient, UnreadableReply } from "../src/index.ts";
+import { KeyValueClient } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 /** All bytes, most of which are not valid UTF-8. */

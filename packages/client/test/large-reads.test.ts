@@ -1,20 +1,21 @@
 /**
  * The answers to all reads of one turn must fit into one message. The client repeats the reads that did not fit.
  */
+import { CommandRefused, Timeout } from "@synod/calls/internal";
+import { jsonMachine } from "@synod/machines";
+import { encodeJson, readJson } from "@synod/machines/internal";
 import { limits, type StaleRead } from "@synod/protocol";
-import { encodePut, jsonMachine, newStore } from "@synod/machines";
+import { encodePut, newStore } from "@synod/store";
 import {
-  encodeJson,
   encodeRange,
   encodeTransaction,
-  readJson,
   readRangePage,
   readTransactionReply,
-} from "@synod/machines/internal";
-import { encodeHistory, readHistory } from "@synod/store/internal";
+  encodeHistory,
+  readHistory,
+} from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
-import { CommandRefused, Timeout } from "../src/index.ts";
 import { countedSignal } from "./counted-signal.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 

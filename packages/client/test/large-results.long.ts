@@ -1,9 +1,10 @@
 /** Results above the size of an answer, and readers that a compaction overtakes. */
-import { encodeGrant, newStore } from "@synod/machines/internal";
+import { realTime } from "@synod/calls/internal";
+import type { KeyRecord, OperationReply } from "@synod/store";
+import { encodeGrant, newStore, type Operation } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
-import { realTime } from "../src/base/time.ts";
-import { KeyValueClient, type KeyRecord, type Operation, type OperationReply } from "../src/index.ts";
+import { KeyValueClient } from "../src/index.ts";
 import { internalsOf } from "../src/internal.ts";
 import { connectToOneNode } from "./one-node.ts";
 

@@ -1,10 +1,9 @@
 /** Things that live long meet a full client, a lost session, a full store and halted replicas. */
-import { StoreError } from "@synod/machines";
+import { admit, lasting, passed, MachineHalted, Overloaded, SessionExpired } from "@synod/calls/internal";
 import { limits } from "@synod/protocol";
+import { StoreError } from "@synod/store";
 import { expect, test, vi } from "vitest";
-import { admit, lasting } from "../src/base/admission.ts";
-import { passed } from "../src/base/pause.ts";
-import { KeyValueClient, MachineHalted, Overloaded, SessionExpired } from "../src/index.ts";
+import { KeyValueClient } from "../src/index.ts";
 import { keepLease } from "../src/key-value/keep-lease.ts";
 import { after, answerTo, heldTime } from "./client-time.ts";
 import { connectToOneNode, sizeOf } from "./one-node.ts";

@@ -1,10 +1,10 @@
+import { leavable } from "@synod/calls/internal";
 import * as Effect from "effect/Effect";
 import * as Fiber from "effect/Fiber";
 import * as Stream from "effect/Stream";
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { KeyValue, KeyValueClient } from "../src/index.ts";
-import { leavable } from "../src/base/leavable.ts";
 import { takeBackup } from "../src/remote/backup.ts";
 import { Questions } from "../src/remote/questions.ts";
 import { countedSignal } from "./counted-signal.ts";

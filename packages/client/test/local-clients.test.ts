@@ -1,12 +1,14 @@
+import { Closed } from "@synod/calls/internal";
 import { Host } from "@synod/driver";
-import { newKeyValueMachine, Replica } from "@synod/machines";
 import { addressOf, leaderAccess, roleOf, type Address } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
+import { Replica } from "@synod/replica";
+import { newKeyValueMachine } from "@synod/store";
 import { MessagePortTransport, newPath } from "@synod/transports/message-port";
 import { newCodec } from "@synod/wire";
 import { setImmediate } from "node:timers";
 import { expect, onTestFinished, test } from "vitest";
-import { Closed, Connection, KeyValueClient, LocalClients } from "../src/internal.ts";
+import { Connection, KeyValueClient, LocalClients } from "../src/internal.ts";
 
 const proposer = addressOf("proposer", 1);
 const clients = addressOf("client", 0);

@@ -1,9 +1,9 @@
-import { newStore, StoreWithMachines, withoutSessions } from "@synod/machines/internal";
-import { lockCalls } from "@synod/store/internal";
+import { promiseOf, Cancelled, LockLost, SessionExpired, Timeout } from "@synod/calls/internal";
+import { StoreWithMachines, withoutSessions } from "@synod/node-state/internal";
+import { newStore, lockCalls } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
 import { expect, test, vi } from "vitest";
-import { promiseOf } from "../src/base/routine.ts";
-import { Cancelled, KeyValue, KeyValueClient, LockLost, SessionExpired, Timeout } from "../src/index.ts";
+import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { takeLock } from "../src/key-value/lock.ts";
 import { after, answerTo, failureOf, heldTime, pass } from "./client-time.ts";
 import { connectToOneNode, leaveDeadPlace, loseNextAnswer, sizeOf } from "./one-node.ts";

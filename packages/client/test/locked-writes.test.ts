@@ -1,7 +1,8 @@
+import { LockLost } from "@synod/calls/internal";
 import { limits } from "@synod/protocol";
 import * as Effect from "effect/Effect";
 import { expect, test, vi } from "vitest";
-import { KeyValue, KeyValueClient, LockLost } from "../src/index.ts";
+import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

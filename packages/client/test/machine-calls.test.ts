@@ -1,8 +1,8 @@
 /** Tests the order and the cancelling of calls of machines. */
+import { Cancelled } from "@synod/calls/internal";
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { Cancelled } from "../src/index.ts";
-import { JobClients } from "../src/jobs/job-clients.ts";
+import { JobClients } from "../src/machines/job-clients.ts";
 import { MachineClients } from "../src/machines/machine-clients.ts";
 import { testCluster } from "../src/testing/index.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";

@@ -1,7 +1,8 @@
+import { Timeout } from "@synod/calls/internal";
 import { addressOf } from "@synod/protocol";
 import { layout, messagesOf, type PlainMessage } from "@synod/protocol/internal/derecho";
 import { expect, test } from "vitest";
-import { MulticastClient, Timeout } from "../src/index.ts";
+import { MulticastClient } from "../src/index.ts";
 import { answerTo, failureOf } from "./client-time.ts";
 import { textOf } from "./scripted-member.ts";
 import { scriptedNodes } from "./scripted-nodes.ts";

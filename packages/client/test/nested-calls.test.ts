@@ -1,8 +1,9 @@
 /** A command that calls other machines and adds jobs takes effect as a whole, or not at all. */
+import { CommandRefused } from "@synod/calls/internal";
 import { defineMachine, type CommandContext, type MachineDefinition } from "@synod/machines";
+import { InvalidInput, QuotaExceeded } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { CommandRefused, InvalidInput, QuotaExceeded } from "../src/index.ts";
 import { testCluster, type TestClusterOptions } from "../src/testing/index.ts";
 
 class Broken extends Error {}

@@ -1,14 +1,15 @@
 /**
  * The smallest cluster for testing a connection: a replica behind a message port, which applies every request.
  */
+import { realTime, type Time } from "@synod/calls/internal";
+import { StoreWithMachines, timeEntryFor } from "@synod/node-state/internal";
 import { addressOf, leaderAccess } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
-import { newStore, Replica, StoreWithMachines, timeEntryFor, type StateMachine } from "@synod/machines/internal";
-import { encodeStatus, lockCalls, readLockReply, readStatus, type LockReply } from "@synod/store/internal";
+import { Replica, type StateMachine } from "@synod/replica/internal";
+import { newStore, encodeStatus, lockCalls, readLockReply, readStatus, type LockReply } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { vi } from "vitest";
 import { Connection } from "../src/index.ts";
-import { realTime, type Time } from "../src/base/time.ts";
 import { scriptedNodes, type ScriptedOptions } from "./scripted-nodes.ts";
 
 /** A connection to a node, and functions that control the node. @param wallClock null for a node that writes no time to its log */

@@ -1,7 +1,8 @@
-import { newStore } from "@synod/machines";
+import { LockLost } from "@synod/calls/internal";
+import { newStore } from "@synod/store";
 import * as Effect from "effect/Effect";
 import { expect, test, vi } from "vitest";
-import { KeyValue, KeyValueClient, LockLost } from "../src/index.ts";
+import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { after, answerTo, heldTime, pass } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";
 

@@ -1,10 +1,11 @@
 /**
  * Tests a client of primary-backup. The test decides how the view server and the servers answer.
  */
+import { Cancelled, CommandRefused, UnreadableReply } from "@synod/calls/internal";
 import { addressOf, nodeOf } from "@synod/protocol";
 import * as commit from "@synod/protocol/internal/commit";
 import { expect, test } from "vitest";
-import { Cancelled, CommandRefused, PrimaryClient, UnreadableReply } from "../src/index.ts";
+import { PrimaryClient } from "../src/index.ts";
 import { answerTo, failureOf, pass } from "./client-time.ts";
 import { scriptedNodes, type ScriptedOptions } from "./scripted-nodes.ts";
 

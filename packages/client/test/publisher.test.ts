@@ -1,7 +1,7 @@
-import { beforeEach, expect, test, vi } from "vitest";
+import type { CallOptions } from "@synod/calls/internal";
 import { messagesOf } from "@synod/protocol/internal/derecho";
 import { setImmediate } from "node:timers/promises";
-import type { CallOptions } from "../src/index.ts";
+import { beforeEach, expect, test, vi } from "vitest";
 import { MessageMemory } from "../src/messages/message-memory.ts";
 import { crowded, mib, read, scripted, textOf } from "./scripted-member.ts";
 

@@ -1,5 +1,5 @@
+import { FinalError } from "@synod/machines/internal";
 import { expect, test } from "vitest";
-import { FinalError } from "../src/index.ts";
 import { testCluster } from "../src/testing/index.ts";
 
 test("a FinalError ends the retries", async () => {

@@ -1,18 +1,10 @@
-import { newStore as newStoreMachine } from "@synod/machines";
+import { Cancelled, Closed, LockLost, Overloaded, SessionExpired, Timeout } from "@synod/calls/internal";
+import { LimitError } from "@synod/replica";
+import { newStore as newStoreMachine } from "@synod/store";
 import * as Effect from "effect/Effect";
 import { once } from "node:events";
 import { expect, test, vi } from "vitest";
-import {
-  Cancelled,
-  Closed,
-  KeyValue,
-  KeyValueClient,
-  LimitError,
-  LockLost,
-  Overloaded,
-  SessionExpired,
-  Timeout,
-} from "../src/index.ts";
+import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { nothingToDo } from "../src/key-value/write-options.ts";
 import { after, answerTo, failureOf, heldTime, pass } from "./client-time.ts";
 import { connectToOneNode } from "./one-node.ts";

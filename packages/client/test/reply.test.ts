@@ -1,5 +1,6 @@
+import { visible } from "@synod/calls/internal";
+import { showJson, showText, visibleBytes, visibleLines, type Answer } from "@synod/client/internal/prompt";
 import { expect, test } from "vitest";
-import { showJson, showText, visible, visibleBytes, visibleLines, type Answer } from "@synod/client/internal/prompt";
 
 const bytes = Uint8Array.of(0x61, 0xff, 0x0a);
 

@@ -1,21 +1,12 @@
 /**
  * A session whose cluster is the test. The test keeps the sent messages, and decides about answers and time.
  */
+import type { CallOptions } from "@synod/calls/internal";
 import { addressOf, leaderAccess, nodeOf, type Access, type Address, type ServiceMessage } from "@synod/protocol";
-import {
-  encodeClose,
-  encodeOpen,
-  encodePut,
-  newKeyValueMachine,
-  readOk,
-  readValue,
-  encodeGet,
-  Replica,
-  ReplyReader,
-  type StateMachine,
-} from "@synod/machines";
+import { encodeClose, encodeOpen, Replica, ReplyReader, type StateMachine } from "@synod/replica";
+import { encodePut, newKeyValueMachine, readOk, readValue, encodeGet } from "@synod/store";
 import { ByteReader } from "@synod/wire";
-import { Session, type CallOptions, type SessionOptions } from "../src/index.ts";
+import { Session, type SessionOptions } from "../src/index.ts";
 
 export interface Sent {
   readonly to: Address;

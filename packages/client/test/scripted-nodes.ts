@@ -1,13 +1,13 @@
 /**
  * Stands in for a cluster: roles behind one message port. The test decides about their answers.
  */
-import type { Address, Layout } from "@synod/protocol";
+import type { Time } from "@synod/calls/internal";
 import { Host } from "@synod/driver";
+import type { Address, Layout } from "@synod/protocol";
 import { MessagePortTransport, newPath } from "@synod/transports/message-port";
 import { newCodec } from "@synod/wire";
 import { setImmediate } from "node:timers";
 import type { AttachedClient, ClientPlace } from "../src/internal.ts";
-import type { Time } from "../src/base/time.ts";
 import { heldTime } from "./client-time.ts";
 
 export interface ScriptedOptions<Message> {

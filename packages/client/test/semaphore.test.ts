@@ -1,7 +1,8 @@
+import { Cancelled, LockLost } from "@synod/calls/internal";
 import * as Effect from "effect/Effect";
 import { getEventListeners } from "node:events";
 import { expect, test } from "vitest";
-import { Cancelled, KeyValue, KeyValueClient, LockLost, type Held } from "../src/index.ts";
+import { KeyValue, KeyValueClient, type Held } from "../src/index.ts";
 import { after, answerTo, failureOf, heldTime } from "./client-time.ts";
 import { connectToOneNode, sizeOf } from "./one-node.ts";
 

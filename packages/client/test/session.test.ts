@@ -1,7 +1,8 @@
+import { Closed, CommandRefused, SessionExpired, UnreadableReply } from "@synod/calls/internal";
 import { leaderAccess, limits } from "@synod/protocol";
-import { encodeGet, encodePut, LimitError, readInteger, readOk, readValue } from "@synod/machines";
+import { LimitError } from "@synod/replica";
+import { encodeGet, encodePut, readInteger, readOk, readValue } from "@synod/store";
 import { expect, test } from "vitest";
-import { Closed, CommandRefused, SessionExpired, UnreadableReply } from "../src/index.ts";
 import { leader, nodesOf, requests, ScriptedCluster } from "./scripted-cluster.ts";
 
 /** The result of a promise, or "pending". */

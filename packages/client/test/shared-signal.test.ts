@@ -1,8 +1,6 @@
+import { abortedBy, leavable, passed } from "@synod/calls/internal";
 import { getEventListeners } from "node:events";
 import { expect, test } from "vitest";
-import { abortedBy } from "../src/base/abort-listeners.ts";
-import { leavable } from "../src/base/leavable.ts";
-import { passed } from "../src/base/pause.ts";
 
 const stoppedTime = { now: () => 0, every: () => () => undefined };
 

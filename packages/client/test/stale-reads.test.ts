@@ -1,10 +1,11 @@
 /**
  * Tests reads that accept older answers: which replica is asked, and what happens if it is silent.
  */
+import type { QueryOptions } from "@synod/calls/internal";
 import { addressOf, anyAgeMs, nodeOf, roleOf, type Address, type StaleRead } from "@synod/protocol/internal";
-import { encodeGet, readValue } from "@synod/machines/internal";
+import { encodeGet, readValue } from "@synod/store/internal";
 import { describe, expect, test } from "vitest";
-import type { Connection, QueryOptions } from "../src/index.ts";
+import type { Connection } from "../src/index.ts";
 import { StoreClient } from "../src/key-value/store.ts";
 import { Queries } from "../src/session/queries.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";

@@ -1,11 +1,12 @@
 /**
  * Tests the calls that need revisions: functions as transactions, Effect, and the prompt.
  */
-import { StoreError } from "@synod/machines";
+import { LockLost, SessionExpired } from "@synod/calls/internal";
+import { StoreError } from "@synod/store";
 import * as Effect from "effect/Effect";
 import * as Stream from "effect/Stream";
 import { expect, test, vi } from "vitest";
-import { KeyValue, KeyValueClient, LockLost, SessionExpired } from "../src/index.ts";
+import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { Attempt, type AttemptStore } from "../src/key-value/attempt.ts";
 import { commandsOf, revisionVerbs, runLine, runWords, showText, storeVerbs } from "../src/prompt/index.ts";
 import { connectToOneNode } from "./one-node.ts";

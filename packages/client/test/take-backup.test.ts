@@ -1,5 +1,5 @@
+import { NoQuorum, Timeout } from "@synod/calls/internal";
 import { expect, test, vi } from "vitest";
-import { NoQuorum, Timeout } from "../src/index.ts";
 import { takeBackup } from "../src/remote/backup.ts";
 import { Questions } from "../src/remote/questions.ts";
 import type { Connection } from "../src/session/connection.ts";

@@ -1,6 +1,6 @@
+import { Closed, JobLost } from "@synod/calls/internal";
 import { defineMachine } from "@synod/machines";
 import { expect, test, vi } from "vitest";
-import { Closed, JobLost } from "../src/errors.ts";
 import { testCluster } from "../src/testing/index.ts";
 import { allOf } from "./all-of.ts";
 

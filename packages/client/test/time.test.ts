@@ -1,13 +1,13 @@
 /**
  * Tests clients in a thread that computes for a long time, which delays answers and deadlines alike.
  */
+import { realTime } from "@synod/calls/internal";
 import { leaderAccess } from "@synod/protocol";
 import { layout } from "@synod/protocol/multi";
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers/promises";
 import { MessageChannel } from "node:worker_threads";
 import { expect, test } from "vitest";
-import { realTime } from "../src/base/time.ts";
 import { Connection } from "../src/session/connection.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 

@@ -1,8 +1,8 @@
 /** The rules of docs/machines.md for time and timers. */
 import { defineMachine } from "@synod/machines";
+import { InvalidInput } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { InvalidInput } from "../src/index.ts";
 import { testCluster } from "../src/testing/index.ts";
 import { allOf } from "./all-of.ts";
 

@@ -1,18 +1,12 @@
 /**
  * Tests a client of transactions. The test decides how the coordinators and participants answer.
  */
+import { Cancelled, CommandRefused, Overloaded, TransactionExpired, UnreadableReply } from "@synod/calls/internal";
+import type { CallOptions } from "@synod/calls/internal";
 import { addressOf, limits, nodeOf, roleOf } from "@synod/protocol";
 import * as commit from "@synod/protocol/internal/commit";
 import { expect, test } from "vitest";
-import {
-  Cancelled,
-  CommandRefused,
-  Overloaded,
-  TransactionClient,
-  TransactionExpired,
-  UnreadableReply,
-  type CallOptions,
-} from "../src/index.ts";
+import { TransactionClient } from "../src/index.ts";
 import { after, answerTo, countedTime, failureOf, pass } from "./client-time.ts";
 import { scriptedNodes, type ScriptedOptions } from "./scripted-nodes.ts";
 

@@ -1,5 +1,6 @@
+import { Cancelled, Closed, LockLost, Timeout } from "@synod/calls/internal";
 import { expect, test, vi } from "vitest";
-import { Cancelled, Closed, KeyValueClient, LockLost, Timeout } from "../src/index.ts";
+import { KeyValueClient } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 
 const newClient = (): KeyValueClient => new KeyValueClient(connectToOneNode().connection);

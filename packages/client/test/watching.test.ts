@@ -1,7 +1,8 @@
-import { StoreError } from "@synod/machines";
+import { ChangesMissed } from "@synod/calls/internal";
+import { StoreError } from "@synod/store";
 import { expect, test } from "vitest";
+import { KeyValueClient } from "../src/index.ts";
 import { watch, type Told } from "../src/key-value/watching.ts";
-import { ChangesMissed, KeyValueClient } from "../src/index.ts";
 import { Queries } from "../src/session/queries.ts";
 import type { Session } from "../src/session/session.ts";
 import { connectToOneNode } from "./one-node.ts";

@@ -1,6 +1,6 @@
-import { StoreError, type PageRequest, type RangePage, type RangeRequest } from "@synod/machines/internal";
+import { promiseOf } from "@synod/calls/internal";
+import { StoreError, type PageRequest, type RangePage, type RangeRequest } from "@synod/store/internal";
 import { expect, test } from "vitest";
-import { promiseOf } from "../src/base/routine.ts";
 import { readRange, type ReadPage } from "../src/key-value/whole-range.ts";
 
 const all: RangeRequest = { key: new Uint8Array(0), end: Uint8Array.of(255) };

@@ -1,6 +1,6 @@
+import type { Run } from "@synod/workflows/internal/worker";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import type { Run } from "../src/index.ts";
 import { testCluster } from "../src/testing/index.ts";
 
 const quiet = { onError: () => undefined };

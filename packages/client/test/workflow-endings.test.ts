@@ -1,7 +1,7 @@
 import { defineMachine, FinalError } from "@synod/machines";
 import { RunCancelled } from "@synod/machines/internal";
+import type { Run } from "@synod/workflows/internal/worker";
 import { describe, expect, test } from "vitest";
-import type { Run } from "../src/index.ts";
 import { testCluster } from "../src/testing/index.ts";
 
 const quiet = { onError: () => undefined };

@@ -1,8 +1,8 @@
 import { FinalError } from "@synod/machines";
+import type { Run } from "@synod/workflows/internal/worker";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, expect, expectTypeOf, test } from "vitest";
 import { z } from "zod";
-import type { Run } from "../src/index.ts";
 import { testCluster } from "../src/testing/index.ts";
 
 const quiet = { onError: () => undefined };

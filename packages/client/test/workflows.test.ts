@@ -1,8 +1,10 @@
+import { queues, runQueueOf } from "@synod/jobs/internal";
 import { defineMachine, FinalError, InvalidInput, QuotaExceeded } from "@synod/machines";
-import { queues, RunCancelled, RunNotFound, runQueueOf, StepTimeout, workflows } from "@synod/machines/internal";
+import { RunCancelled, RunNotFound, StepTimeout } from "@synod/machines/internal";
+import { workflows } from "@synod/workflows/internal";
+import type { Run } from "@synod/workflows/internal/worker";
 import { describe, expect, expectTypeOf, test } from "vitest";
 import { z } from "zod";
-import type { Run } from "../src/index.ts";
 import { testCluster, type TestCluster } from "../src/testing/index.ts";
 
 const quiet = { onError: (): void => undefined };

@@ -4,12 +4,11 @@
  * `Cluster.start` is for programs that use promises, `Cluster.scoped` and `Cluster.layer` for those that use Effect;
  * both are the same cluster.
  */
-import type { Access, Change, NodeRole, Service } from "@synod/protocol/internal";
 import { runPromise, Supervisor, UnknownActor, type ActorError, type RoleRecovery } from "@synod/actors";
 import { clientsEndpoint, routes, type Plan } from "@synod/actors/internal";
+import { Closed, type CallOptions, type ClientOf, WrongService } from "@synod/calls/internal";
 import {
   AdministratorClient,
-  Closed,
   clusterStatusOf,
   Connection,
   DecreeClient,
@@ -23,49 +22,37 @@ import {
   PrimaryClient,
   requireMember,
   TransactionClient,
+  JobClients,
+  MachineClients,
 } from "@synod/client/internal";
-import type {
-  AttachedClient,
-  CallOptions,
-  ChangeMade,
-  ClientPlace,
-  ClusterStatus,
-  MachineCodec,
-} from "@synod/client/internal";
-import type {
-  ClientOf,
-  Queue,
-  QueueOptions,
-  Schedule,
-  ScheduleHandler,
-  ScheduleOptions,
-  WorkflowOf,
-} from "@synod/client";
-import { JobClients, MachineClients } from "@synod/client/internal";
+import type { AttachedClient, ChangeMade, ClientPlace, ClusterStatus, MachineCodec } from "@synod/client/internal";
+import type { Queue, QueueOptions, Schedule, ScheduleHandler, ScheduleOptions } from "@synod/jobs/internal/worker";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
+import type { Access, Change, NodeRole, Service } from "@synod/protocol/internal";
 import { StorageError } from "@synod/storage";
-import * as Context from "effect/Context";
 import { storeMachine } from "@synod/store/internal";
+import type { WorkflowOf } from "@synod/workflows/internal/worker";
+import * as Context from "effect/Context";
 import * as Effect from "effect/Effect";
 import * as Exit from "effect/Exit";
 import * as Layer from "effect/Layer";
 import * as Scope from "effect/Scope";
+import { storeModuleOf } from "./cluster-name.ts";
 import { modulesOf } from "./defined-machines.ts";
+import type { ConfigurationError } from "./errors.ts";
 import { openFolder } from "./folder.ts";
 import { volatileIdentity } from "./identity.ts";
 import { writeCompleteSnapshot, writeLastSnapshot } from "./last-snapshot.ts";
-import { recordVersion, releaseVersion, requireVersion } from "./machine-version.ts";
 import { lossesOf } from "./losses.ts";
-import { Members } from "./members.ts";
-import { nobody, planOf, Roster } from "./roster.ts";
-import { rolesOf } from "./role-states.ts";
-import { storeModuleOf } from "./cluster-name.ts";
-import { quotaOf } from "./quota.ts";
 import { loadMachineIdentity, keyValueModule } from "./machine-module.ts";
-import { migrateStore, emptyCodec, requireReplica, requireVersions } from "./replicas.ts";
-import { keepTrustedState, trustsOneNode } from "./trusted-state.ts";
-import { WrongService, type ConfigurationError } from "./errors.ts";
+import { recordVersion, releaseVersion, requireVersion } from "./machine-version.ts";
+import { Members } from "./members.ts";
 import { checkOptions, type ClusterOptions } from "./options.ts";
+import { quotaOf } from "./quota.ts";
+import { migrateStore, emptyCodec, requireReplica, requireVersions } from "./replicas.ts";
+import { rolesOf } from "./role-states.ts";
+import { nobody, planOf, Roster } from "./roster.ts";
+import { keepTrustedState, trustsOneNode } from "./trusted-state.ts";
 
 /** The errors of a failed start. */
 export type StartError = ConfigurationError | StorageError | ActorError;

@@ -6,17 +6,9 @@ import * as Effect from "effect/Effect";
 import * as Layer from "effect/Layer";
 import { ClusterService } from "./cluster.ts";
 
-export {
-  effectsOf,
-  Multicast,
-  queueOf,
-  removeMachine,
-  scheduleOf,
-  workflowEngineLayer,
-  type EffectsOf,
-  type QueueEffects,
-  type WorkflowEngineOptions,
-} from "@synod/client/effect";
+export { effectsOf, Multicast, queueOf, removeMachine, scheduleOf } from "@synod/client/effect";
+export type { EffectsOf, QueueEffects } from "@synod/client/effect";
+export { workflowEngineLayer, type WorkflowEngineOptions } from "@synod/workflows/internal/effect";
 
 /** Plain messages through the member of a node, for Effect programs: `yield* Multicast`. */
 export function multicastLayer(node: number): Layer.Layer<Multicast, never, ClusterService> {

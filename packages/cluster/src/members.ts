@@ -3,8 +3,9 @@
  * of a removed node run until the others no longer need it.
  */
 import { runPromise, type Joiners, type Supervisor } from "@synod/actors/internal";
-import { ChangeRefused, type AdministratorClient, type CallOptions, type ChangeMade } from "@synod/client";
-import { admit, standingOf } from "@synod/client/internal";
+import { ChangeRefused, type CallOptions, admit } from "@synod/calls/internal";
+import type { AdministratorClient, ChangeMade } from "@synod/client";
+import { standingOf } from "@synod/client/internal";
 import type { Change, NodeRole } from "@synod/protocol";
 import { inspect } from "node:util";
 import type { Roster } from "./roster.ts";

@@ -1,7 +1,6 @@
 /**
  * The options of a cluster, and their validation.
  */
-import { electionTimeouts, maxAcceptors, tickMilliseconds } from "@synod/protocol/internal";
 import {
   loadProtocol,
   placements,
@@ -12,7 +11,9 @@ import {
   type SigningPlace,
 } from "@synod/actors";
 import { callLimits, guardedLogger, toStderr, usualPlacement, type Plan } from "@synod/actors/internal";
-import { faultOfNames, isDefinitions, type MachineDefinition } from "@synod/machines/internal";
+import { faultOfNames, isDefinitions } from "@synod/executor/internal";
+import type { MachineDefinition } from "@synod/machines/internal";
+import { electionTimeouts, maxAcceptors, tickMilliseconds } from "@synod/protocol/internal";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
 import { inspect } from "node:util";

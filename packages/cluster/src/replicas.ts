@@ -3,9 +3,10 @@
  * command as before.
  */
 import type { Supervisor } from "@synod/actors";
-import { CommandRefused, MachineHalted, Timeout, type MachineClient } from "@synod/client";
+import { CommandRefused, MachineHalted, Timeout } from "@synod/calls/internal";
+import type { MachineClient } from "@synod/client";
 import type { Connection, MachineClients } from "@synod/client/internal";
-import type { MachineDefinition } from "@synod/machines";
+import type { MachineDefinition } from "@synod/machines/internal";
 import { migrate } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
 import { ConfigurationError } from "./errors.ts";

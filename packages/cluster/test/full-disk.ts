@@ -1,7 +1,7 @@
 // The key-value store on a disk that is full while a folder contains a file named `full`. Worker threads import this
 // module, and its replacements in `node:fs` apply to all roles of a thread.
-import { syncBuiltinESMExports } from "node:module";
 import fs from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 
 const { writeSync } = fs;
 const sign = process.env["FULL_DISK_SIGN"] ?? "";
@@ -14,4 +14,4 @@ function fullWriteSync(...write: Parameters<typeof writeSync>): number {
 fs.writeSync = fullWriteSync as typeof writeSync;
 syncBuiltinESMExports();
 
-export { newKeyValueMachine } from "@synod/machines";
+export { newKeyValueMachine } from "@synod/store";

@@ -1,5 +1,6 @@
 // State machines for the tests of clusters. Worker threads import this module.
-import { jsonMachine, type StateMachine } from "@synod/machines";
+import { jsonMachine } from "@synod/machines";
+import type { StateMachine } from "@synod/replica";
 import { readFileSync, writeFileSync } from "node:fs";
 
 export type CounterCommand = number | "add half" | "recurse" | "exit" | "keep an instance";

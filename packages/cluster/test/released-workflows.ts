@@ -1,10 +1,10 @@
 /** The code with which 5ad77a58 wrote `released/format-5-with-runs`. What it asks of `run` must not change. */
 import { FinalError, type Run } from "@synod/client";
 import { defineMachine } from "@synod/machines";
+import { workflowEngineLayer } from "@synod/workflows/internal/effect";
 import { Effect, Layer, Schema } from "effect";
 import { Activity, DurableDeferred, Workflow } from "effect/workflow";
 import { z } from "zod";
-import { workflowEngineLayer } from "../src/effect.ts";
 import type { Cluster } from "../src/index.ts";
 
 /** The steps and activities that this process has performed, by the ids of their runs. */

@@ -2,18 +2,18 @@
  * Opens the data folders that earlier releases have written, by the number of their format.
  */
 import { internalsOf } from "@synod/client/internal";
-import { schedules } from "@synod/machines/internal";
+import { schedules } from "@synod/jobs/internal";
+import { encodeAccounts, readAccounts } from "@synod/store/internal";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { Cluster } from "../src/index.ts";
 import { account } from "./auctions.ts";
-import { importers, seatsWithReport } from "./reported-imports.ts";
 import { editedSeats } from "./edited-seats.ts";
 import { newFolder } from "./folders.ts";
 import { patient } from "./load.ts";
 import { seats, SoldOut } from "./released-machines.ts";
-import { encodeAccounts, readAccounts } from "@synod/machines/internal";
+import { importers, seatsWithReport } from "./reported-imports.ts";
 
 const released = join(import.meta.dirname, "released");
 

@@ -3,7 +3,7 @@
  * Their time counts only while a leader works, because clients cannot renew anything otherwise.
  */
 import { tickMilliseconds, type Clock, type Request } from "@synod/protocol";
-import type { Replica } from "@synod/machines";
+import type { Replica } from "@synod/replica";
 
 /** How many ticks pass between two checks. A thread may leave out some ticks, so the clock measures them. */
 const everyTicks = 25;

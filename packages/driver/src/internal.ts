@@ -8,6 +8,3 @@ export * from "./due-proposals.ts";
 export * from "./replication.ts";
 export * from "./role-actor.ts";
 export * from "./sleep.ts";
-export { Dispatcher, type DispatcherOptions, type ExecutorLink } from "./dispatcher/dispatcher.ts";
-export { codeFacts } from "./dispatcher/successors.ts";
-export { OverdueReads } from "./overdue-reads.ts";

@@ -12,19 +12,12 @@ import {
   type ServeDelivery,
   type SnapshotPart,
 } from "@synod/protocol/internal";
-import {
-  encodeHalted,
-  isReadForExecutor,
-  ReadQueue,
-  ReplicaUnavailable,
-  SnapshotMismatch,
-} from "@synod/machines/internal";
+import { encodeHalted, ReadQueue, ReplicaUnavailable, SnapshotMismatch } from "@synod/replica/internal";
 import type { SnapshotStore, StorageError } from "@synod/storage";
 import { DecodeError } from "@synod/wire";
 import { Comparisons, type Comparing } from "./comparison/comparisons.ts";
-import type { Dispatcher, DispatcherOptions } from "./dispatcher/dispatcher.ts";
+import type { Dispatching, DispatchingParts } from "./dispatching.ts";
 import { splitMemberships } from "./membership-snapshot.ts";
-import type { OverdueReads } from "./overdue-reads.ts";
 import { OwnSnapshots } from "./own-snapshots.ts";
 import type { Consumer } from "./role-actor.ts";
 import { neededLogBytes } from "./snapshot-interval.ts";
@@ -32,6 +25,14 @@ import { SnapshotWriting, type WritingOptions } from "./snapshot-writing.ts";
 
 /** `Replica.answerNow`. The replica is unavailable also while its state is in doubt, and after it has stopped. */
 type DirectQuery = (query: Uint8Array) => Uint8Array;
+
+/** Holds back the reads that the state cannot answer yet. */
+interface HeldReads {
+  holds(client: Address, query: Uint8Array): boolean;
+  /** The state has changed, so some may be answered now. */
+  advance(answer: (client: Address, query: Uint8Array) => void): void;
+  clear(): void;
+}
 
 export interface ReplicationOptions<Message, Entry> extends WritingOptions<Message, Entry> {
   readonly snapshots: SnapshotStore;
@@ -60,9 +61,9 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
   /** Makes the replica compare its state with those of the others. It needs `memberships`. */
   readonly comparing?: Comparing;
   /** Present if keys can have deadlines. @internal */
-  readonly overdue?: OverdueReads | undefined;
-  /** Present if the state machine is a `StoreWithMachines`. */
-  readonly newDispatcher?: ((parts: Pick<DispatcherOptions, "respond" | "isInDoubt">) => Dispatcher) | undefined;
+  readonly overdue?: HeldReads | undefined;
+  /** Present if some calls run beside the replica. */
+  readonly newDispatcher?: ((parts: DispatchingParts) => Dispatching) | undefined;
 }
 
 /** The reason why another learner's snapshot was not installed. */
@@ -85,7 +86,7 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
   readonly #snapshots: OwnSnapshots;
   readonly #writing: SnapshotWriting<Message, Entry>;
   readonly #comparisons: Comparisons | undefined;
-  readonly #dispatcher: Dispatcher | undefined;
+  readonly #dispatcher: Dispatching | undefined;
   readonly #reads: ReadQueue;
   readonly #partBytes: number;
   /** The memberships after all applied slots. */
@@ -179,7 +180,7 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
         const { client, query, mayBeOld = false } = delivery;
         // A replica that has halted says so itself.
         const works = this.#options.replica.halted === undefined;
-        if (works && this.#dispatcher && isReadForExecutor(query)) return this.#dispatcher.read(client, query);
+        if (works && this.#dispatcher?.takes(query) === true) return this.#dispatcher.read(client, query);
         if (works && !mayBeOld && this.#options.overdue?.holds(client, query) === true) return;
         return this.#reads.add(client, query);
       }

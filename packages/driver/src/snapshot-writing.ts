@@ -1,7 +1,7 @@
 /** Writes the snapshots of a replica when they are due, part by part, and copes with a full disk or a machine that fails. */
 import { limits, type Output, type ReplicaDelivery, type ReplicatedLearner } from "@synod/protocol";
 import { unchanged, type Memberships } from "@synod/protocol/internal";
-import { MachineError, type Replica } from "@synod/machines";
+import { MachineError, type Replica } from "@synod/replica";
 import type { SnapshotWriter, StorageError } from "@synod/storage";
 import { withMemberships } from "./membership-snapshot.ts";
 import type { OwnSnapshots } from "./own-snapshots.ts";

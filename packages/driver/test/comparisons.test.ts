@@ -1,5 +1,6 @@
-import { newStore, Replica } from "@synod/machines";
-import { headersOf } from "@synod/machines/internal";
+import { Replica } from "@synod/replica";
+import { headersOf } from "@synod/replica/internal";
+import { newStore } from "@synod/store";
 import { crc32c } from "@synod/wire";
 import { expect, test } from "vitest";
 import { Comparisons } from "../src/comparison/comparisons.ts";

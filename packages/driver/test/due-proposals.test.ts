@@ -1,6 +1,8 @@
 /** The time of a lease of 10 s, as a replica counts it through outages and elections. */
-import { encodeOpen, jsonMachine, newStore, Replica, RequestWriter } from "@synod/machines";
-import { encodeGrant, encodeLease, encodeLeases, encodeRenew, readLease, readLeases } from "@synod/machines/internal";
+import { jsonMachine } from "@synod/machines";
+import { encodeOpen, Replica, RequestWriter } from "@synod/replica";
+import { newStore } from "@synod/store";
+import { encodeGrant, encodeLease, encodeLeases, encodeRenew, readLease, readLeases } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
 import { DueProposals } from "../src/internal.ts";

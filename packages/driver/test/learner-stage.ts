@@ -3,19 +3,8 @@
  */
 import { addressOf, nodeOf, type Address } from "@synod/protocol";
 import * as multi from "@synod/protocol/internal/multi";
-import {
-  type MachineError,
-  encodeGet,
-  encodeOpen,
-  encodePut,
-  newKeyValueMachine,
-  QueryWriter,
-  readValue,
-  Replica,
-  ReplyReader,
-  RequestWriter,
-  type StateMachine,
-} from "@synod/machines";
+import { encodeOpen, QueryWriter, Replica, ReplyReader, RequestWriter } from "@synod/replica";
+import type { MachineError, StateMachine } from "@synod/replica";
 import {
   MemoryLog,
   MemorySnapshots,
@@ -24,6 +13,7 @@ import {
   type SnapshotStore,
   type StorageError,
 } from "@synod/storage";
+import { encodeGet, encodePut, newKeyValueMachine, readValue } from "@synod/store";
 import { ByteReader, ByteWriter, newCodec } from "@synod/wire";
 import type { Comparing } from "../src/comparison/comparisons.ts";
 import { Driver, Replication, type SnapshotRefusal } from "../src/internal.ts";

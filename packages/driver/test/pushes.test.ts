@@ -1,7 +1,8 @@
 /** Clients in a replica's thread may query it after each slot, but only while its state can be trusted. */
-import { encodeCheck, encodeGet, newStore, Replica } from "@synod/machines/internal";
 import { configurationOf, firstMemberships, Learner } from "@synod/protocol/internal/multi";
+import { encodeCheck, Replica } from "@synod/replica/internal";
 import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage";
+import { encodeGet, newStore } from "@synod/store/internal";
 import { ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
 import { Replication } from "../src/replication.ts";

@@ -1,5 +1,5 @@
 import { addressOf, noOp } from "@synod/protocol/internal";
-import { encodeCheck } from "@synod/machines/internal";
+import { encodeCheck } from "@synod/replica/internal";
 import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage";
 import { crc32c } from "@synod/wire";
 import { expect, test } from "vitest";

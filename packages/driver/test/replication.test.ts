@@ -1,7 +1,8 @@
+import { jsonMachine } from "@synod/machines";
+import { encodeState } from "@synod/machines/internal";
 import { addressOf, encodeMembership, limits, majority, membershipOf, noOp, unchanged } from "@synod/protocol/internal";
 import type * as multi from "@synod/protocol/internal/multi";
-import { jsonMachine, QueryWriter, RequestWriter, type StateMachine } from "@synod/machines";
-import { encodeBegin, encodeHistory, encodeState } from "@synod/machines/internal";
+import { QueryWriter, RequestWriter, type StateMachine } from "@synod/replica";
 import {
   FileSnapshots,
   MemorySnapshots,
@@ -10,6 +11,7 @@ import {
   type SnapshotStore,
 } from "@synod/storage";
 import { FaultyFiles } from "@synod/storage/faults";
+import { encodeBegin, encodeHistory } from "@synod/store/internal";
 import { expect, test, vi } from "vitest";
 import { LearnerStage, opened, partBytes } from "./learner-stage.ts";
 

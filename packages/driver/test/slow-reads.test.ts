@@ -1,7 +1,8 @@
 /** Slow queries leave time for the other work of their thread. */
-import { newStore, QueryWriter, readHistory, ReplyReader, RequestWriter, type StateMachine } from "@synod/machines";
-import { encodeCompact, encodeHistory } from "@synod/machines/internal";
 import { addressOf } from "@synod/protocol";
+import { QueryWriter, ReplyReader, RequestWriter, type StateMachine } from "@synod/replica";
+import { newStore, readHistory } from "@synod/store";
+import { encodeCompact, encodeHistory } from "@synod/store/internal";
 import { expect, test } from "vitest";
 import { LearnerStage, opened, putValue } from "./learner-stage.ts";
 

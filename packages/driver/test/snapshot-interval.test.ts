@@ -1,5 +1,5 @@
-import { newKeyValueMachine } from "@synod/machines";
 import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage";
+import { newKeyValueMachine } from "@synod/store";
 import { expect, test, vi } from "vitest";
 import { snapshotIntervalMs, snapshotIntervalValues } from "../src/snapshot-interval.ts";
 import { LearnerStage } from "./learner-stage.ts";

@@ -1,4 +1,4 @@
-import { encodeAppend, encodeCompact, encodeDelete, encodePut, newStore } from "@synod/machines/internal";
+import { encodeAppend, encodeCompact, encodeDelete, encodePut, newStore } from "@synod/store/internal";
 import { ByteReader, ByteWriter, crc32c } from "@synod/wire";
 import { expect, test } from "vitest";
 import { StateDigests } from "../src/comparison/state-digests.ts";

@@ -1,5 +1,5 @@
 /** Tells when a call has ended. Creating, using and aborting an `AbortSignal` would make a short list a tenth more expensive. */
-import type { Signal } from "@synod/client/internal";
+import type { Signal } from "@synod/calls/internal";
 
 /** One reason for all calls, because a new one would capture a stack trace for each. */
 const closed = new DOMException("the call has ended", "AbortError");

@@ -1,5 +1,6 @@
 /** Serves etcd's protocol for the key-value store. */
-import { sharingResults, warnOfMisspelled, type Known } from "@synod/client/internal";
+import { warnOfMisspelled, type Known } from "@synod/calls/internal";
+import { sharingResults } from "@synod/client/internal";
 import type { X509Certificate } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { Access, type Permission } from "./auth/access.ts";
@@ -10,9 +11,9 @@ import { serveGrpc } from "./server/grpc.ts";
 import { serveHttp1, serveHttp2 } from "./server/http.ts";
 import { Listener, type ListenerOptions } from "./server/listener.ts";
 import { after, type Method } from "./server/method.ts";
-import { Context, type ClusterSource } from "./services/context.ts";
 import { authMethods } from "./services/auth.ts";
 import { clusterMethods } from "./services/cluster.ts";
+import { Context, type ClusterSource } from "./services/context.ts";
 import { electionMethods } from "./services/election.ts";
 import { healthPages } from "./services/health.ts";
 import { History, type EtcdHistory } from "./services/history.ts";

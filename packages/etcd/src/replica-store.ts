@@ -1,6 +1,5 @@
 /** The store as a node's own replica has it. Commands and read indexes come through the node's sessions, which this replica answers. */
-import { Cancelled, CommandRefused } from "@synod/client";
-import { defaultDeadlineMs } from "@synod/client/internal";
+import { Cancelled, CommandRefused, defaultDeadlineMs } from "@synod/calls/internal";
 import type {
   Decode,
   Encode,

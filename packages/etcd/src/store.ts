@@ -1,14 +1,23 @@
 /** The calls of the store that the server makes. They are the same on a node's own replica and on a client's session. */
+import { eachOf, promiseOf, resultOf } from "@synod/calls/internal";
 import type { KeyValueClient } from "@synod/client";
-import { describeLease, eachOf, internalsOf, isWhole, listLeases, promiseOf, readRange } from "@synod/client/internal";
-import { readWhole, resultOf, SessionStore, tellPages } from "@synod/client/internal";
+import {
+  describeLease,
+  internalsOf,
+  isWhole,
+  listLeases,
+  readRange,
+  readWhole,
+  SessionStore,
+  tellPages,
+} from "@synod/client/internal";
 import type { Decode, Encode, ReadOptions, ReadPage, ReplicatedStore, StoreCallOptions } from "@synod/client/internal";
 import * as format from "@synod/store/internal";
 import type { AccountsWritten, EncodedRecords, HistoryPage, HistoryRequest, LeaseRecord } from "@synod/store/internal";
 import type { PageOf, PageQuery, RangeReply, RangeRequest, StoreStatus } from "@synod/store/internal";
 import type { HistorySettings, StoredAccounts, Transaction, TransactionReply } from "@synod/store/internal";
 
-export type { CallOptions } from "@synod/client";
+export type { CallOptions } from "@synod/calls/internal";
 export type { ReadOptions, StoreCallOptions } from "@synod/client/internal";
 export type { Comparison, KeyChange, KeyRange, KeyRecord, LeaseRecord, Operation } from "@synod/store/internal";
 export type { OperationReply, OrderBy, RangeReply, RangeRequest, RevisionChanges } from "@synod/store/internal";

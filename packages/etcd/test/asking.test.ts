@@ -4,13 +4,13 @@ import {
   CommandRefused,
   MachineHalted,
   NoQuorum,
-  NotAnswered,
   Overloaded,
   SessionExpired,
-  StoreError,
   Timeout,
   UnreadableReply,
-} from "@synod/client/internal";
+} from "@synod/calls/internal";
+import { NotAnswered } from "@synod/client/internal";
+import { StoreError } from "@synod/store/internal";
 import { expect, test } from "vitest";
 import { codes } from "../src/errors.ts";
 import { grpcErrorOf } from "../src/services/asking.ts";

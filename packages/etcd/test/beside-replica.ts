@@ -1,14 +1,15 @@
 /** A node with its own replica. A second replica stands for the other nodes, whose writes the test may hold back. */
 import { KeyValueClient, NoQuorum } from "@synod/client";
 import { internalsOf, SessionStore, type Decode, type Encode } from "@synod/client/internal";
-import { newStore, Replica } from "@synod/machines/internal";
+import { Replica } from "@synod/replica/internal";
+import { newStore } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { onTestFinished } from "vitest";
-import { EtcdServer, type ClusterSource, type EtcdServerOptions } from "../src/index.ts";
 import { Access } from "../src/auth/access.ts";
+import { EtcdServer, type ClusterSource, type EtcdServerOptions } from "../src/index.ts";
+import { ReplicaStore } from "../src/replica-store.ts";
 import type { Call } from "../src/server/method.ts";
 import { Context } from "../src/services/context.ts";
-import { ReplicaStore } from "../src/replica-store.ts";
 import { Store } from "../src/store.ts";
 import { RawClient } from "./raw-client.ts";
 

@@ -1,7 +1,7 @@
+import type { KeyRecord } from "@synod/store/internal";
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { copy } from "../src/copy/copy.ts";
-import type { KeyRecord } from "../src/store.ts";
 
 test.each([0, 64, 999])(
   "a copy fails if the batch with key %i fails, also while it waits for more keys",

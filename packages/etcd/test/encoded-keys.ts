@@ -1,8 +1,8 @@
+import type { KeyRecord } from "@synod/store/internal";
 import { KeyValue } from "../src/messages/kv.ts";
 import { encode } from "../src/protobuf/encode.ts";
 import { keyValueOf } from "../src/services/conversions.ts";
 import type { EncodedKeys } from "../src/snapshot/encoded-keys.ts";
-import type { KeyRecord } from "../src/store.ts";
 
 /** A page of a snapshot, for records that no store has. */
 export function encodeKeys(records: readonly KeyRecord[]): EncodedKeys {

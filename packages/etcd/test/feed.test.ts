@@ -1,15 +1,16 @@
-import { Semaphore } from "async-mutex";
 import { StoreError } from "@synod/client";
+import type { KeyChange, RevisionChanges } from "@synod/store/internal";
+import { Semaphore } from "async-mutex";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WatchResponse } from "../src/messages/watch.ts";
 import { decode } from "../src/protobuf/decode.ts";
+import { isWithin } from "../src/ranges.ts";
+import { scheduler } from "../src/scheduler.ts";
+import type { Store } from "../src/store.ts";
 import type { Events } from "../src/watch/events.ts";
 import { Feed } from "../src/watch/feed.ts";
 import { Watcher, type WatcherEnds } from "../src/watch/watcher.ts";
 import { countAlive } from "./garbage.ts";
-import { scheduler } from "../src/scheduler.ts";
-import { isWithin } from "../src/ranges.ts";
-import type { KeyChange, RevisionChanges, Store } from "../src/store.ts";
 
 type Request = ConstructorParameters<typeof Watcher>[1];
 

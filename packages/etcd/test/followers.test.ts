@@ -1,7 +1,7 @@
+import type { KeyChange } from "@synod/store/internal";
 import fc from "fast-check";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { isWithin } from "../src/ranges.ts";
-import type { KeyChange } from "../src/store.ts";
 import type { Events } from "../src/watch/events.ts";
 import { Followers, type Follower } from "../src/watch/followers.ts";
 

@@ -1,10 +1,10 @@
 /** A call that is cancelled while the node prepares it must leave nothing behind. */
+import type { StoreStatus } from "@synod/store/internal";
 import { setImmediate } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
 import { requestsOf } from "../src/server/requests.ts";
 import { leaseMethods } from "../src/services/lease.ts";
 import { watchMethods } from "../src/services/watch.ts";
-import type { StoreStatus } from "../src/store.ts";
 import { callWith, newContext } from "./beside-replica.ts";
 
 test("a revocation that arrives together with its cancellation leaves the lease", async () => {

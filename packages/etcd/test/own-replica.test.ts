@@ -1,5 +1,5 @@
 /** A node's own replica serves watches and serializable transactions. */
-import { ReplicaUnavailable } from "@synod/machines/internal";
+import { ReplicaUnavailable } from "@synod/replica/internal";
 import { once } from "node:events";
 import { performance } from "node:perf_hooks";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -7,8 +7,8 @@ import { PutRequest, PutResponse, RangeRequest, RangeResponse, TxnRequest, TxnRe
 import { WatchRequest, WatchResponse } from "../src/messages/watch.ts";
 import { encodeFrame } from "../src/protobuf/encode.ts";
 import { newNode, serve, startBesideReplica } from "./beside-replica.ts";
-import { answerOf, messagesOf, type RawClient } from "./raw-client.ts";
 import { enableLogins, login, post } from "./json-calls.ts";
+import { answerOf, messagesOf, type RawClient } from "./raw-client.ts";
 
 const key = Buffer.from("a");
 const putThrough = (client: RawClient) => client.call("/etcdserverpb.KV/Put", [PutRequest, PutResponse], { key });

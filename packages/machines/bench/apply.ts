@@ -7,8 +7,9 @@
  * Figures are processor time, and both replicas take turns, so that other work on the machine has little effect.
  */
 import { addressOf } from "@synod/protocol";
-import { encodeOpen, encodePut, KeyValueMachine, readOk, Replica, ReplyReader, RequestWriter } from "@synod/machines";
-import { encodeBegin } from "@synod/machines/internal";
+import { encodeOpen, Replica, ReplyReader, RequestWriter } from "@synod/replica";
+import { encodePut, KeyValueMachine, readOk } from "@synod/store";
+import { encodeBegin } from "@synod/store/internal";
 
 const [keyCount = 1000, batch = 512, rounds = 10] = process.argv.slice(2).map(Number);
 const commands = 100_000;

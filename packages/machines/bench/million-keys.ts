@@ -6,7 +6,7 @@
  * Keys have 16 bytes, and so do values by default. Memory is the size of the heap and its array buffers after garbage
  * collection, minus the size before the test. Times are processor time of this thread.
  */
-import { encodeBegin, encodeCount, encodeKeys, encodePut, KeyValueMachine } from "@synod/machines/internal";
+import { encodeBegin, encodeCount, encodeKeys, encodePut, KeyValueMachine } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 
 const keyCount = Number(process.argv[2] ?? 1_000_000);

@@ -1,7 +1,8 @@
+import type { StateMachine } from "@synod/replica";
+import { KeyValueMachine } from "@synod/store";
 import { ByteReader, ByteWriter, DecodeError } from "@synod/wire";
 import { describe, expect, test } from "vitest";
 import { stateMachineCases, type Case, type Subject } from "../src/compliance.ts";
-import { KeyValueMachine, type StateMachine } from "../src/index.ts";
 import { bank, keyValue, keyValueSubject, revisedKeyValue } from "./subjects.ts";
 
 describe.each([

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { describeError, errorFrom } from "../src/defined/error-description.ts";
+import { describeError, errorFrom } from "../src/error-description.ts";
 import { InvalidInput } from "../src/standard-schema.ts";
 
 test("an InvalidInput of another copy of the package reaches the caller with its class", async () => {

@@ -3,26 +3,23 @@
  * the state.
  */
 import { addressOf, type Value } from "@synod/protocol";
-import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { encodeClose, encodeOpen, QueryWriter, Replica, RequestWriter } from "@synod/replica";
+import { encodeRead, newInterference } from "@synod/replica/internal";
 import {
   encodeAppend,
   encodeCas,
-  encodeClose,
   encodeCount,
   encodeDelete,
   encodeGet,
   encodeKeys,
-  encodeOpen,
   encodePut,
-  jsonMachine,
   newKeyValueMachine,
-  QueryWriter,
-  Replica,
-  RequestWriter,
-} from "../src/index.ts";
-import { encodeJson, encodeRead, newInterference } from "../src/internal.ts";
+} from "@synod/store";
 import type { ByteReader, ByteWriter } from "@synod/wire";
+import fc from "fast-check";
+import { describe, expect, test } from "vitest";
+import { jsonMachine } from "../src/index.ts";
+import { encodeJson } from "../src/internal.ts";
 
 type Write = (writer: ByteWriter) => void;
 

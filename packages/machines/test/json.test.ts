@@ -1,9 +1,10 @@
 /**
  * Tests that a JSON state machine keeps the order of the keys in its objects after a restart.
  */
+import { encodeOpen, Replica, ReplyReader, RequestWriter, type StateMachine } from "@synod/replica";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { describe, expect, test } from "vitest";
-import { encodeOpen, jsonMachine, Replica, ReplyReader, RequestWriter, type StateMachine } from "../src/index.ts";
+import { jsonMachine } from "../src/index.ts";
 import { encodeJson, readJson } from "../src/internal.ts";
 
 type Command = { readonly add: string } | "take";

@@ -1,15 +1,8 @@
 import { addressOf, limits } from "@synod/protocol";
+import { addressRequest, encodeOpen, QueryWriter, Replica, ReplyReader, RequestWriter } from "@synod/replica";
+import type { StateMachine } from "@synod/replica";
 import type { ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
-import {
-  addressRequest,
-  encodeOpen,
-  QueryWriter,
-  Replica,
-  ReplyReader,
-  RequestWriter,
-  type StateMachine,
-} from "../src/index.ts";
 
 const client = addressOf("client", 7);
 

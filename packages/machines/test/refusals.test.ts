@@ -2,10 +2,11 @@
  * Tests that an error in your own state machine refuses the command: the client gets the reason, the state stays as it
  * was, and all replicas stay equal.
  */
+import { encodeOpen, Replica, ReplyReader, RequestWriter, type StateMachine } from "@synod/replica";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { encodeOpen, jsonMachine, Replica, ReplyReader, RequestWriter, type StateMachine } from "../src/index.ts";
+import { jsonMachine } from "../src/index.ts";
 import { encodeJson, encodeState, readJson } from "../src/internal.ts";
 
 interface Item {

@@ -1,26 +1,21 @@
 import { addressOf, everyReplica, limits } from "@synod/protocol/internal";
-import type { ByteReader, ByteWriter } from "@synod/wire";
-import fc from "fast-check";
-import { expect, test, vi } from "vitest";
 import {
   addressRequest,
-  encodeAppend,
-  encodeGet,
   encodeOpen,
-  encodePut,
-  KeyValueMachine,
   numberRead,
   QueryWriter,
-  readInteger,
-  readOk,
-  readValue,
   Replica,
   ReplyReader,
   RequestWriter,
   SnapshotMismatch,
-  type Reply,
-} from "../src/index.ts";
-import { encodeJson, encodeRead, isRead, readJson } from "../src/internal.ts";
+} from "@synod/replica";
+import type { Reply } from "@synod/replica";
+import { encodeRead, isRead } from "@synod/replica/internal";
+import { encodeAppend, encodeGet, encodePut, KeyValueMachine, readInteger, readOk, readValue } from "@synod/store";
+import type { ByteReader, ByteWriter } from "@synod/wire";
+import fc from "fast-check";
+import { expect, test, vi } from "vitest";
+import { encodeJson, readJson } from "../src/internal.ts";
 import { newBank } from "./subjects.ts";
 
 const client = addressOf("client", 7);

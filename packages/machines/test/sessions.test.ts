@@ -3,18 +3,11 @@
  * and replicas restart from snapshots at any point.
  */
 import { addressOf } from "@synod/protocol";
+import { encodeClose, encodeOpen, Replica, ReplyReader, RequestWriter } from "@synod/replica";
+import type { Reply, StateMachine } from "@synod/replica";
 import { ByteReader, ByteWriter, DecodeError } from "@synod/wire";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import {
-  encodeClose,
-  encodeOpen,
-  Replica,
-  ReplyReader,
-  RequestWriter,
-  type Reply,
-  type StateMachine,
-} from "../src/index.ts";
 
 const client = addressOf("client", 3);
 

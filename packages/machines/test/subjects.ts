@@ -1,8 +1,7 @@
 /**
  * The machines of this package, with commands to test them.
  */
-import { ByteReader, ByteWriter } from "@synod/wire";
-import type { Subject } from "../src/compliance.ts";
+import type { StateMachine } from "@synod/replica/internal";
 import {
   encodeAppend,
   encodeBegin,
@@ -11,15 +10,15 @@ import {
   encodeGet,
   encodeGrant,
   encodeHistory,
-  encodeJson,
   encodePut,
   encodeRange,
   encodeRevoke,
   encodeTransaction,
-  jsonMachine,
   KeyValueMachine,
-  type StateMachine,
-} from "../src/internal.ts";
+} from "@synod/store/internal";
+import { ByteReader, ByteWriter } from "@synod/wire";
+import type { Subject } from "../src/compliance.ts";
+import { encodeJson, jsonMachine } from "../src/internal.ts";
 
 export function written(write: (writer: ByteWriter) => void): Uint8Array {
   const writer = new ByteWriter();

@@ -1,6 +1,6 @@
 import { addressOf } from "@synod/protocol";
+import { encodeOpen, QueryWriter, Replica, ReplyReader, RequestWriter, type StateMachine } from "@synod/replica";
 import { expect, test } from "vitest";
-import { encodeOpen, QueryWriter, Replica, ReplyReader, RequestWriter, type StateMachine } from "../src/index.ts";
 
 const [reader, writer] = [addressOf("client", 7), addressOf("client", 8)];
 

@@ -1,10 +1,11 @@
-import { newKeyValueMachine, type StateMachine } from "@synod/machines";
 import { addressOf, newOutput, unchanged } from "@synod/protocol/internal";
 import * as multi from "@synod/protocol/multi";
-import { describe, expect, test } from "vitest";
+import type { StateMachine } from "@synod/replica";
 import { PatchedRole } from "@synod/stage";
-import { multiWith, multiWithAcceptor } from "../src/parts/multi.ts";
+import { newKeyValueMachine } from "@synod/store";
+import { describe, expect, test } from "vitest";
 import { acquit, visit, type Exhibit } from "../src/index.ts";
+import { multiWith, multiWithAcceptor } from "../src/parts/multi.ts";
 
 const proposer = addressOf("proposer", 1);
 const prepare: multi.Message = { kind: "Prepare", ballot: 4, from: 1 };

@@ -1,13 +1,14 @@
 import { addressOf } from "@synod/protocol";
-import { encodeAppend, encodeOpen, newKeyValueMachine, Replica, RequestWriter } from "@synod/machines";
+import { encodeOpen, Replica, RequestWriter } from "@synod/replica";
 import { FileLog, FileSnapshots } from "@synod/storage";
 import { FaultyFiles } from "@synod/storage/faults";
+import { encodeAppend, newKeyValueMachine } from "@synod/store";
 import { describe, expect, test } from "vitest";
+import { doneFor, openedAs, readDone, requestsOf } from "../src/clients/sessions-bytes.ts";
 import { recordsOf } from "../src/disks/log-bytes.ts";
 import { filesMended, filesWith, openFilesWith } from "../src/disks/log-files.ts";
-import { multiWith } from "../src/parts/multi.ts";
-import { doneFor, openedAs, readDone, requestsOf } from "../src/clients/sessions-bytes.ts";
 import { joined, readSnapshot, writeSnapshot } from "../src/disks/snapshots-bytes.ts";
+import { multiWith } from "../src/parts/multi.ts";
 
 const client = addressOf("client", 101);
 const header = { client, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 };

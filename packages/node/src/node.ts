@@ -3,9 +3,12 @@
  * cluster in one process. `threads/calls.ts` shows its threads.
  */
 import type { Meter } from "@opentelemetry/api";
-import { guardedLogger, roleFolder, runPromise, toStderr } from "@synod/actors/internal";
 import type { ActorError, NoticeEvent } from "@synod/actors";
-import { sharingResults, warnOfMisspelled, type Known } from "@synod/client/internal";
+import { guardedLogger, roleFolder, runPromise, toStderr } from "@synod/actors/internal";
+import { warnOfMisspelled, type Known } from "@synod/calls/internal";
+import { sharingResults } from "@synod/client/internal";
+import { ConfigurationError, type ClusterOptions } from "@synod/cluster";
+import { attempt, modulesOf, quotaOf, recordVersion, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import {
   checkOptions,
   keyValueModule,
@@ -15,8 +18,6 @@ import {
   planOf,
   rolesOf,
 } from "@synod/cluster/internal/parts";
-import { ConfigurationError, type ClusterOptions } from "@synod/cluster";
-import { attempt, modulesOf, quotaOf, recordVersion, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import { errorMessage, nodeFiles, StorageError } from "@synod/storage/internal";
 import {
@@ -43,14 +44,14 @@ import { clusterSettings, type NodeConfig } from "./config/node-config.ts";
 import type { EtcdSettings } from "./etcd/node-server.ts";
 import { etcdUrlOf } from "./etcd/url.ts";
 import { followKeys, readKeys } from "./keys.ts";
-import type { NodeStatus } from "./node-status.ts";
-import { executorOf } from "./observe/statuses.ts";
 import { readGeneration, replacedNotice } from "./network/generation.ts";
 import type { NodeNetwork } from "./network/settings.ts";
 import type { Question } from "./network/waiting-questions.ts";
+import type { NodeStatus } from "./node-status.ts";
 import { observe } from "./observe/observe.ts";
 import { Observer } from "./observe/observer.ts";
 import { ownRelease } from "./observe/release.ts";
+import { executorOf } from "./observe/statuses.ts";
 import type { PeerOfNode } from "./peers/peer-state.ts";
 import { finishInterruptedSwap } from "./recovery/folder-swap.ts";
 import { requireNoOldMajority, stopFormerNodes } from "./recovery/former-nodes.ts";

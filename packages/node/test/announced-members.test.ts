@@ -1,6 +1,6 @@
 import { ChangeRefused, Overloaded, type RemoteCluster } from "@synod/client";
 import type { MemberView } from "@synod/etcd";
-import { peerNames, type RecordCall } from "@synod/machines/internal";
+import { peerNames, type RecordCall } from "@synod/node-state/internal";
 import { expect, test } from "vitest";
 import { AnnouncedMembers } from "../src/etcd/announced-members.ts";
 

@@ -1,9 +1,10 @@
-import { newKeyValueMachine, Replica } from "@synod/machines";
 import { initCluster, type NewCluster } from "@synod/node/init";
+import { Replica } from "@synod/replica";
+import { FileSnapshots, nodeFiles, SnapshotFile } from "@synod/storage/internal";
+import { newKeyValueMachine } from "@synod/store";
 import * as Effect from "effect/Effect";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { FileSnapshots, nodeFiles, SnapshotFile } from "@synod/storage/internal";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { encodeBackup, type About } from "../src/backup/backup-file.ts";
 import { Backups } from "../src/backup/backups.ts";

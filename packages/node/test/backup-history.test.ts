@@ -1,5 +1,6 @@
 /** Tests how a backup is tied to one history: by the links of its files, the epochs in the log, and the times in the log. */
-import { LogTail, maxEpochs, recordsOf } from "@synod/machines/internal";
+import { maxEpochs } from "@synod/node-state/internal";
+import { LogTail, recordsOf } from "@synod/replica/internal";
 import { expect, test } from "vitest";
 import { restoredSlotOf } from "../src/backup/backup-file.ts";
 import { chainAmong, logFolder, logName, logsAmong } from "../src/backup/continuous/names.ts";

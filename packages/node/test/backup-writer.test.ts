@@ -1,5 +1,5 @@
 /** Tests the writer of the continuous backup with a log that the test controls. */
-import { LogTail } from "@synod/machines/internal";
+import { LogTail } from "@synod/replica/internal";
 import { FileSnapshots, nodeFiles } from "@synod/storage";
 import { cpSync, rmSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";

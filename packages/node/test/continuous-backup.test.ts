@@ -1,8 +1,7 @@
-import { newStore } from "@synod/machines";
-import { encodeCheck, LogTail, Replica, StoreWithMachines } from "@synod/machines/internal";
+import { StoreWithMachines } from "@synod/node-state/internal";
 import { addressOf, encodeMembership, majority, membershipOf, Memberships } from "@synod/protocol/internal";
-import { encodeDue } from "@synod/replica/internal";
-import { encodePut } from "@synod/store";
+import { encodeCheck, LogTail, Replica, encodeDue } from "@synod/replica/internal";
+import { newStore, encodePut } from "@synod/store";
 import { ByteWriter, crc32c } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { cpSync, globSync, rmSync, writeFileSync } from "node:fs";

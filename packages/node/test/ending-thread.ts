@@ -3,4 +3,4 @@ import { BroadcastChannel, isMainThread } from "node:worker_threads";
 
 if (!isMainThread) new BroadcastChannel("end the thread").onmessage = () => process.exit(1);
 
-export { newKeyValueMachine } from "@synod/machines";
+export { newKeyValueMachine } from "@synod/store";

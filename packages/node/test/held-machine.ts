@@ -4,7 +4,7 @@
  */
 import { BroadcastChannel, isMainThread } from "node:worker_threads";
 
-export { newKeyValueMachine } from "@synod/machines";
+export { newKeyValueMachine } from "@synod/store";
 
 if (!isMainThread) {
   const channel = new BroadcastChannel("held-machine");

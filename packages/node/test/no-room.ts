@@ -13,4 +13,4 @@ fs.openSync = (path, flags, mode) => {
 };
 syncBuiltinESMExports();
 
-export { newKeyValueMachine } from "@synod/machines";
+export { newKeyValueMachine } from "@synod/store";

@@ -1,5 +1,5 @@
 /** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
-import { encodeRecordCommand, revisionTimes, writeTime } from "@synod/machines/internal";
+import { encodeRecordCommand, revisionTimes, writeTime } from "@synod/node-state/internal";
 import { addressOf, encodeMembership, leaderAccess, majority, membershipOf, unchanged } from "@synod/protocol/internal";
 import { layout, type Entry } from "@synod/protocol/multi";
 import { encodeCheck, encodeDue } from "@synod/replica/internal";
@@ -12,16 +12,16 @@ import fs, { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFile
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { makeNodeFolder, planRecovery, writeNewCluster, type NodeConfig } from "../src/internal.ts";
+import { readGeneration, writeGeneration } from "../src/network/generation.ts";
+import { revokedFile, writeRevokedFile } from "../src/network/revoked-file.ts";
 import { isLater } from "../src/peers/generations.ts";
 import { PeerFolder } from "../src/peers/peer-folder.ts";
 import { withCluster } from "../src/peers/peer-node.ts";
 import { lineageOf } from "../src/peers/peer-state.ts";
 import { listenForPeers } from "../src/peers/questions.ts";
 import { beginSwap, commitSwap, finishInterruptedSwap } from "../src/recovery/folder-swap.ts";
-import { Replayer } from "../src/replay/replayer.ts";
 import { clusterOfTarget, keysOf } from "../src/recovery/target.ts";
-import { readGeneration, writeGeneration } from "../src/network/generation.ts";
-import { revokedFile, writeRevokedFile } from "../src/network/revoked-file.ts";
+import { Replayer } from "../src/replay/replayer.ts";
 import { failFiles } from "./failing-files.ts";
 import { newFolder } from "./folders.ts";
 

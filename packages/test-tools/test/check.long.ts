@@ -1,17 +1,17 @@
 /**
  * Tests `synod check` with more seeds: its counts, and its report of a violation.
  */
-import { WorkflowRunner } from "@synod/client/internal";
 import { exhibits, simulate } from "@synod/simulator";
+import { WorkflowRunner } from "@synod/workflows/internal/worker";
 import * as Effect from "effect/Effect";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { checkOn } from "../src/check/check.ts";
-import type { CheckReport } from "../src/check/report.ts";
-import type { ReplayReport } from "../src/check/replay.ts";
-import { printedBy } from "./interrupt.ts";
-import { poolHere } from "./pool-here.ts";
 import { linesOf, run } from "../../../apps/synod/test/program.ts";
 import { runHere } from "../../../apps/synod/test/run-here.ts";
+import { checkOn } from "../src/check/check.ts";
+import type { ReplayReport } from "../src/check/replay.ts";
+import type { CheckReport } from "../src/check/report.ts";
+import { printedBy } from "./interrupt.ts";
+import { poolHere } from "./pool-here.ts";
 
 const parse = <Report>(stdout: string): Report => JSON.parse(stdout) as Report;
 

@@ -1,6 +1,5 @@
 /** The public names, and those that only Synod's own packages use, which may change in any release. */
 export * from "./index.ts";
-export { encodeJson, readJson } from "@synod/machines/internal";
 export * from "./administration.ts";
 export { faultGroups, faultKinds, resolveFaults, usualFaults } from "./faults/kinds.ts";
 export type { FaultGroup, FaultKind } from "./faults/fault.ts";

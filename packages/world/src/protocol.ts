@@ -2,22 +2,22 @@
  * Describes a protocol for the simulated world. The network, the disks, the faults, the checkers and the commands then
  * work with it.
  */
+import type { Session } from "@synod/client";
+import type { Consumer, Front, Host, HostedActor, RoleRecovered } from "@synod/driver/internal";
+import type { History, Model } from "@synod/linearizability";
 import { addressOf } from "@synod/protocol";
 import type { Address, Clock, Layout, NodeRole, Random, RoleMachine, Seals, Timing } from "@synod/protocol";
 import type { ServiceMessage, StaleRead } from "@synod/protocol";
-import type { Session } from "@synod/client";
-import type { Consumer, Front, Host, HostedActor, RoleRecovered } from "@synod/driver/internal";
-import type { StateMachine } from "@synod/machines";
+import type { StateMachine } from "@synod/replica";
 import type { FileLayer, Log, StorageError } from "@synod/storage";
-import type { History, Model } from "@synod/linearizability";
 import type { Administration, MemberChange } from "./administration.ts";
-import type { FaultPoints } from "./faults/corner-cases.ts";
-import type { Fault, Part } from "./faults/fault.ts";
-import type { ClientBehaviour } from "./behaviour.ts";
-import type { Lies } from "./nodes/lies.ts";
 import type { Randomness } from "./base/randomness.ts";
 import type { Tally } from "./base/tally.ts";
 import type { Report } from "./base/violation.ts";
+import type { ClientBehaviour } from "./behaviour.ts";
+import type { FaultPoints } from "./faults/corner-cases.ts";
+import type { Fault, Part } from "./faults/fault.ts";
+import type { Lies } from "./nodes/lies.ts";
 import type { Workload } from "./workloads/workload.ts";
 
 /** The settings that a protocol gets to prepare a run. */

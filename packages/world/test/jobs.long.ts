@@ -1,4 +1,5 @@
-import { queues, schedules, type MachineDefinition } from "@synod/machines/internal";
+import { queues, schedules } from "@synod/jobs/internal";
+import type { MachineDefinition } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { jobCast } from "../src/jobs/job-cast.ts";
 import { newMultiProtocol } from "../src/protocols/multi/multi.ts";

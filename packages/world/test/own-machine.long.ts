@@ -1,18 +1,10 @@
 import { keyValueModel, refused } from "@synod/linearizability";
-import { newStore } from "@synod/machines";
+import { jsonMachine } from "@synod/machines/internal";
+import type { StateMachine } from "@synod/replica/internal";
+import { newStore } from "@synod/store";
 import { describe, expect, test } from "vitest";
-import {
-  jsonMachine,
-  jsonModel,
-  jsonWorkload,
-  keyValueWorkload,
-  simulate,
-  WorkloadError,
-  type Run,
-  type SimulateOptions,
-  type StateMachine,
-  type Workload,
-} from "../src/internal.ts";
+import { jsonModel, jsonWorkload, keyValueWorkload, simulate, WorkloadError } from "../src/internal.ts";
+import type { Run, SimulateOptions, Workload } from "../src/internal.ts";
 
 /** In the order in which they are registered. */
 const names =

@@ -1,7 +1,7 @@
 /** Small mistakes in quotas, executors and locks. The checkers find each within a few seeds. */
 import { takeLock } from "@synod/client/internal/routines";
-import { Dispatcher, type ExecutorLink } from "@synod/driver/internal";
-import { commandKind, newStore } from "@synod/machines/internal";
+import { Dispatcher, type ExecutorLink } from "@synod/executor/internal";
+import { commandKind, newStore } from "@synod/store/internal";
 import { expect, test } from "vitest";
 import { fullMachinesCast } from "../src/machines/machine-cast.ts";
 import { fullStoreCast } from "../src/protocols/multi/full-store.ts";

@@ -1,5 +1,6 @@
-import { WorkflowRunner } from "@synod/client/internal";
-import { decodeEntry, workflows, type MachineDefinition } from "@synod/machines/internal";
+import type { MachineDefinition } from "@synod/machines/internal";
+import { decodeEntry, workflows } from "@synod/workflows/internal";
+import { WorkflowRunner } from "@synod/workflows/internal/worker";
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { simulateWorkflows, workflowSituations } from "../src/workflows/simulate-workflows.ts";

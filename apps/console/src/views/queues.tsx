@@ -1,4 +1,6 @@
-import type { JobRow, JobState, QueueSummary } from "@synod/cli/console-api";
+import type { JobRow } from "@synod/cli/console-api";
+import type { QueueSummary } from "@synod/jobs/internal";
+import type { JobState } from "@synod/jobs/internal/worker";
 import type { JSX } from "preact";
 import { linkTo, type Parameters } from "../address.ts";
 import { mayWrite, Offer } from "../confirmation.tsx";

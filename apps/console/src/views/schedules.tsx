@@ -1,4 +1,4 @@
-import type { ScheduleSummary } from "@synod/cli/console-api";
+import type { ScheduleSummary } from "@synod/jobs/internal";
 import type { JSX } from "preact";
 import { Live } from "../live.tsx";
 import { Heading, Table } from "../parts.tsx";

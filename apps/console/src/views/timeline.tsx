@@ -1,5 +1,6 @@
 /** The steps of a run, each with a bar that shows its part of the run's time. */
-import type { RunDetails, StepStatus } from "@synod/cli/console-api";
+import type { RunDetails } from "@synod/cli/console-api";
+import type { StepStatus } from "@synod/workflows/internal/worker";
 import type { JSX } from "preact";
 import { counted, showDue, showDuration, showTime } from "../words.ts";
 

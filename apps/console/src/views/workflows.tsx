@@ -1,4 +1,4 @@
-import type { RunState, WorkflowSummary } from "@synod/cli/console-api";
+import type { RunState, WorkflowSummary } from "@synod/workflows/internal";
 import type { JSX } from "preact";
 import { linkTo, type Parameters } from "../address.ts";
 import { Live } from "../live.tsx";

@@ -1,7 +1,6 @@
 /** The Web Worker of a role. It uses the same host and driver as a thread of Node. */
 import { multi, type RunnableProtocol } from "@synod/actors/multi";
 import { Host } from "@synod/driver";
-import { newStore } from "@synod/machines";
 import { addressOf, tickMilliseconds } from "@synod/protocol";
 import {
   FileLog,
@@ -13,6 +12,7 @@ import {
   type Log,
   type SnapshotStore,
 } from "@synod/storage";
+import { newStore } from "@synod/store";
 import { WebPortTransport } from "@synod/transports/web-port";
 import { newCodec } from "@synod/wire";
 import { expose } from "comlink";

@@ -1,5 +1,5 @@
 /** Reads etcd's flags, its variables and its configuration file. As in etcd, a file replaces the other two. */
-import { nearest } from "@synod/client/internal";
+import { nearest } from "@synod/calls/internal";
 import { readYaml } from "@synod/node/internal";
 import { errorMessage } from "@synod/storage/internal";
 import { allFlags, supported, switches } from "./flags.ts";

@@ -1,10 +1,10 @@
 /** Turns the settings of etcd into those of a peer and of its server for clients. */
 import { requestBytesLimit } from "@synod/etcd/internal";
-import type { LogFormat, PeerConfig } from "@synod/node/internal";
-import { checkCertificateFiles, keysOf, maxQuotaBytes, minQuotaBytes } from "@synod/node/internal";
-import type { EtcdAddress, EtcdSettings, PeerOptions } from "@synod/node/internal";
+import { checkCertificateFiles, keysOf } from "@synod/node/internal";
+import type { LogFormat, PeerConfig, EtcdAddress, EtcdSettings, PeerOptions } from "@synod/node/internal";
 import { electionTimeouts, maxAcceptors } from "@synod/protocol/internal";
 import { isThere } from "@synod/storage/internal";
+import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import { showPlace, type Place } from "@synod/transports/internal/network";
 import { join, resolve } from "node:path";
 import { DEFAULT_CIPHERS } from "node:tls";

@@ -1,16 +1,16 @@
 /** Asks the nodes of a running cluster which certificates they show, trust and refuse. */
-import type { NodeCertificates } from "@synod/node/internal";
+import { attempt, ProgramError } from "@synod/cli/failure";
 import type { RemoteCluster } from "@synod/client";
 import { membersIn } from "@synod/client/internal";
 import { expectedMembers } from "@synod/client/internal/prompt";
-import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
+import { readRevokedKeys, type RevokedKey } from "@synod/node-state/internal";
+import type { NodeCertificates } from "@synod/node/internal";
 import { errorMessage, isThere } from "@synod/storage/internal";
 import { certificatesIn, identityOf, nameSaid, showPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import type { X509Certificate } from "node:crypto";
 import { join } from "node:path";
-import { attempt, ProgramError } from "@synod/cli/failure";
 import { connectWith, reach, settingsOf, type Place } from "../remote/reach.ts";
 
 export interface NodeReport {

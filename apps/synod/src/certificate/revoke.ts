@@ -1,5 +1,7 @@
 /** `synod certificate revoke`: makes all nodes refuse a key, with every certificate that it has or will get. */
-import type { RevokedKey } from "@synod/machines/internal";
+import { failWith, ProgramError, readInput } from "@synod/cli/failure";
+import { pathArgument } from "@synod/cli/path-flag";
+import type { RevokedKey } from "@synod/node-state/internal";
 import { readTextFile } from "@synod/node/internal";
 import { errorMessage, isThere } from "@synod/storage/internal";
 import { certificatesIn, identityOf, keyIdOf } from "@synod/transports/internal/network";
@@ -10,8 +12,6 @@ import * as Command from "effect/cli/Command";
 import { createPublicKey, type X509Certificate } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { failWith, ProgramError, readInput } from "@synod/cli/failure";
-import { pathArgument } from "@synod/cli/path-flag";
 import { folderOfCluster } from "../node/cluster-folder.ts";
 import { place } from "../remote/reach.ts";
 import { lockAuthority } from "./authority-lock.ts";

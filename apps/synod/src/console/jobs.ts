@@ -1,8 +1,7 @@
 /** The views of the jobs of a queue. */
 import type { JobRow, Views } from "@synod/cli/console-api";
-import type { JobState, Queue } from "@synod/client";
-import { infoOf, jobPages } from "@synod/client/internal";
-import { queues } from "@synod/machines/internal";
+import { queues } from "@synod/jobs/internal";
+import { type JobState, type Queue, infoOf, jobPages } from "@synod/jobs/internal/worker";
 import { BadRequest, pageRows, type Asked } from "./request.ts";
 import type { Source } from "./source.ts";
 import { showLine, showWhole } from "./values.ts";

@@ -1,7 +1,8 @@
 /** The views of the key-value store. */
 import type { Views } from "@synod/cli/console-api";
-import type { KeyChange, KeyValueClient } from "@synod/client";
+import type { KeyValueClient } from "@synod/client";
 import { exactText, visibleBytes } from "@synod/client/internal/prompt";
+import type { KeyChange } from "@synod/store/internal";
 import { readHistory, timeOf } from "../history/key-history.ts";
 import { marksOf } from "../history/past.ts";
 import { readKey, shortValue } from "../history/typed-key.ts";

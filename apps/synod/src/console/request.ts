@@ -1,5 +1,5 @@
 /** What a view or an action gets from a request. */
-import type { CallOptions } from "@synod/client";
+import type { CallOptions } from "@synod/calls/internal";
 
 /** The rows of a page. */
 export const pageRows = 50;

@@ -1,6 +1,7 @@
 /** The views of the runs of a workflow. */
 import type { Views } from "@synod/cli/console-api";
-import type { RunState, RunSummary, Workflow } from "@synod/client";
+import type { RunState, RunSummary } from "@synod/workflows/internal";
+import type { Workflow } from "@synod/workflows/internal/worker";
 import { BadRequest, pageRows, type Asked } from "./request.ts";
 import { showWhole } from "./values.ts";
 

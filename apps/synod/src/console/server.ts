@@ -2,14 +2,14 @@
  * The HTTP server of the console. It acts with the operator's credentials, so it keeps out other users of this machine by
  * a token, other web pages by their origin, and names that an attacker points to 127.0.0.1 by the header `host`.
  */
+import { NoQuorum, NotPermitted, Timeout } from "@synod/calls/internal";
+import type { Refusal } from "@synod/cli/console-api";
+import { errorMessage } from "@synod/storage/internal";
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
-import type { Refusal } from "@synod/cli/console-api";
-import { NoQuorum, NotPermitted, Timeout } from "@synod/client";
-import { errorMessage } from "@synod/storage/internal";
 import type { PageFile } from "../built-page.ts";
 import { Asked, BadRequest, parseJson } from "./request.ts";
 

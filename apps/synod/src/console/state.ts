@@ -1,6 +1,7 @@
 /** The view of one level of a machine's state. */
 import type { Views } from "@synod/cli/console-api";
-import type { Inspector, StateKey } from "@synod/client";
+import type { Inspector } from "@synod/client";
+import type { StateKey } from "@synod/executor/internal";
 import { pageRows, type Asked } from "./request.ts";
 import { showKind, showSummary, showWhole } from "./values.ts";
 

@@ -1,6 +1,6 @@
 /** Users' data as text for the page. */
-import type { ValueSummary } from "@synod/client";
 import { toReadableJson } from "@synod/client/internal";
+import type { ValueSummary } from "@synod/executor/internal";
 import { counted } from "../history/typed-key.ts";
 
 const maxLineLength = 200;

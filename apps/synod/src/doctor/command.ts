@@ -1,12 +1,13 @@
 /** `synod doctor` tries to commit, asks all nodes for their status, and prints the problems that follow. */
-import { showJson, visible } from "@synod/client/internal/prompt";
+import { visible } from "@synod/calls/internal";
+import { json } from "@synod/cli/command-line";
+import { failWith, ProgramError, Refused } from "@synod/cli/failure";
+import { print } from "@synod/cli/output";
+import { showJson } from "@synod/client/internal/prompt";
 import { certificateFaultOf } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { json } from "@synod/cli/command-line";
-import { failWith, ProgramError, Refused } from "@synod/cli/failure";
-import { print } from "@synod/cli/output";
 import { connectWith, place, refuse, settingsOf, type Place } from "../remote/reach.ts";
 import { diagnose, type Diagnosis } from "./diagnose.ts";
 import { examine } from "./examine.ts";

@@ -1,12 +1,7 @@
 /** Tries to commit, and asks all nodes for their status. */
-import {
-  internalsOf,
-  commitNothing,
-  NotAnswered,
-  Timeout,
-  type ConnectOptions,
-  type RemoteCluster,
-} from "@synod/client/internal";
+import { Timeout } from "@synod/calls/internal";
+import { internalsOf, commitNothing, NotAnswered } from "@synod/client/internal";
+import type { ConnectOptions, RemoteCluster } from "@synod/client/internal";
 import type { NodeStatus } from "@synod/node";
 import { errorMessage } from "@synod/storage/internal";
 import { certificateFaultOf } from "@synod/transports/internal/network";

@@ -1,7 +1,7 @@
 /** What `synod doctor` has found out about a cluster, and the form of its verdict. */
-import type { StoreStatus } from "@synod/client/internal";
 import type { NodeStatus } from "@synod/node";
 import type { NodeRole, RoleStatus } from "@synod/protocol";
+import type { StoreStatus } from "@synod/store/internal";
 
 export interface SeenNode {
   readonly node: number;

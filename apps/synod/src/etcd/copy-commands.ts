@@ -1,5 +1,10 @@
 /** `synod import` and `synod export`: copy data between a cluster and an etcd, or a snapshot of an etcd. */
-import { CommandRefused, LimitError } from "@synod/client";
+import { CommandRefused } from "@synod/calls/internal";
+import { json, plainFlag } from "@synod/cli/command-line";
+import { attempt, failWith, ProgramError, Unfinished } from "@synod/cli/failure";
+import { print } from "@synod/cli/output";
+import { pathFlag } from "@synod/cli/path-flag";
+import { openLine } from "@synod/cli/progress-line";
 import { visibleData } from "@synod/client/internal/prompt";
 import { EtcdConnection, exportToEtcd, type EtcdAddress, type EtcdStore } from "@synod/etcd";
 import {
@@ -17,6 +22,7 @@ import {
   type FollowProgress,
 } from "@synod/etcd/internal";
 import { readTextFile } from "@synod/node/internal";
+import { LimitError } from "@synod/replica";
 import { errorCode, errorMessage } from "@synod/storage/internal";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
@@ -26,11 +32,6 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
-import { json, plainFlag } from "@synod/cli/command-line";
-import { attempt, failWith, ProgramError, Unfinished } from "@synod/cli/failure";
-import { print } from "@synod/cli/output";
-import { pathFlag } from "@synod/cli/path-flag";
-import { openLine } from "@synod/cli/progress-line";
 import { place, reach, type Place } from "../remote/reach.ts";
 import { writeBackup } from "../remote/write-backup.ts";
 import { endpointsOf } from "./endpoints.ts";

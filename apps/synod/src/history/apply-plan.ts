@@ -4,7 +4,7 @@
  * An ordinary client does this, so the nodes need no code for it, and never stop serving.
  */
 import type { KeyValueClient } from "@synod/client";
-import { StoreError, type Comparison, type KeyRange, type KeyRecord, type Operation } from "@synod/machines/internal";
+import { StoreError, type Comparison, type KeyRange, type KeyRecord, type Operation } from "@synod/store/internal";
 import { changesUntilNow, patiently } from "./past.ts";
 import { isSame, nameOf, type RestorePlan, type Skipped, type Step } from "./restore-plan.ts";
 

@@ -1,11 +1,11 @@
 /** The keys of a prefix as of a time or a revision, from a continuous backup. */
+import { ProgramError } from "@synod/cli/failure";
 import { pagesOf } from "@synod/client/internal";
-import type { KeyRange, KeyRecord } from "@synod/machines";
 import { BackupError, openArchive, openArchives, readingVariables, replay } from "@synod/node/internal";
+import type { KeyRange, KeyRecord } from "@synod/store";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Flag from "effect/cli/Flag";
-import { ProgramError } from "@synod/cli/failure";
 import { configOf, laterFolders, showPoint, source, working } from "../backup/reading.ts";
 import { flagsOf } from "../node/flags.ts";
 import type { Records } from "./restore-plan.ts";

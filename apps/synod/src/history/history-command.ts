@@ -1,13 +1,14 @@
 /** `synod history KEY` prints the changes of a key that the store still has, with their times. */
+import { json, wholeNumber } from "@synod/cli/command-line";
 import { attempt } from "@synod/cli/failure";
+import { print } from "@synod/cli/output";
 import { showJson, textOrBase64 } from "@synod/client/internal/prompt";
-import type { KeyChange, TimeMark } from "@synod/machines/internal";
+import type { TimeMark } from "@synod/node-state/internal";
+import type { KeyChange } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { json, wholeNumber } from "@synod/cli/command-line";
-import { print } from "@synod/cli/output";
 import { explained, following, place, reach, type Place } from "../remote/reach.ts";
 import { showTime } from "../time-flag.ts";
 import { readHistory, timeOf, type KeyHistory } from "./key-history.ts";

@@ -1,7 +1,8 @@
 /** The changes of one key that the store still has. */
 import type { KeyValueClient } from "@synod/client";
 import { internalsOf } from "@synod/client/internal";
-import { markOf, StoreError, type KeyChange, type KeyRecord, type TimeMark } from "@synod/machines/internal";
+import { markOf, type TimeMark } from "@synod/node-state/internal";
+import { StoreError, type KeyChange, type KeyRecord } from "@synod/store/internal";
 import { changesUntilNow } from "./past.ts";
 
 export interface KeyHistory {

@@ -1,8 +1,9 @@
 /** Reads the past of a running cluster: the changes that it still has, and the times of its revisions. */
-import { CommandRefused, type KeyValueClient, type RemoteCluster } from "@synod/client";
+import { CommandRefused } from "@synod/calls/internal";
+import type { KeyValueClient, RemoteCluster } from "@synod/client";
 import { recordOf } from "@synod/client/internal";
-import type { KeyRange, RevisionChanges } from "@synod/machines";
-import { revisionTimes, type TimeMark } from "@synod/machines/internal";
+import { revisionTimes, type TimeMark } from "@synod/node-state/internal";
+import type { KeyRange, RevisionChanges } from "@synod/store";
 
 /** Each call may take this long, so that an election on a busy cluster does not end a command. */
 export const patiently = { deadlineMs: 20_000 } as const;

@@ -1,5 +1,5 @@
 /** Compares the keys of a prefix at two revisions, and lists the writes that lead from the later to the earlier one. */
-import type { KeyRecord } from "@synod/machines";
+import type { KeyRecord } from "@synod/store";
 
 /** One write of a restore. */
 export interface Step {

@@ -1,8 +1,8 @@
 /** The keys of a prefix as of a time or a revision, from the history of the running cluster. */
-import { internalsOf } from "@synod/client/internal";
 import type { KeyValueClient, RemoteCluster } from "@synod/client";
-import { StoreError, type KeyRange, type KeyRecord } from "@synod/machines";
-import { markAsOf, markOf } from "@synod/machines/internal";
+import { internalsOf } from "@synod/client/internal";
+import { markAsOf, markOf } from "@synod/node-state/internal";
+import { StoreError, type KeyRange, type KeyRecord } from "@synod/store";
 import { showTime } from "../time-flag.ts";
 import { marksOf, patiently } from "./past.ts";
 import type { Records } from "./restore-plan.ts";

@@ -1,7 +1,8 @@
 /** Keys as words of the command line, and keys and values in lists for people. */
-import { showBytes, showKey, visible, visibleBytes } from "@synod/client/internal/prompt";
-import * as Flag from "effect/cli/Flag";
+import { visible } from "@synod/calls/internal";
 import { plainFlag } from "@synod/cli/command-line";
+import { showBytes, showKey, visibleBytes } from "@synod/client/internal/prompt";
+import * as Flag from "effect/cli/Flag";
 
 export const base64 = (word: string): Flag.Flag<boolean> =>
   plainFlag("base64").pipe(Flag.withDescription(`${word} is in base64, as --json prints a key that is not text`));

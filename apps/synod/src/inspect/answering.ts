@@ -5,7 +5,7 @@ import { print } from "@synod/cli/output";
 import type { RemoteCluster } from "@synod/client";
 import { fromReadableJson, NameNotFound } from "@synod/client/internal";
 import { showError } from "@synod/client/internal/prompt";
-import { messageOf } from "@synod/machines/internal";
+import { messageOf } from "@synod/replica/internal";
 import * as Console from "effect/Console";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";

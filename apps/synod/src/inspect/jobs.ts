@@ -1,6 +1,6 @@
 /** `synod jobs`: lists queues and their jobs, and retries or removes a job. */
-import type { CompletedJob, JobInfo, JobState } from "@synod/client";
 import { NameNotFound } from "@synod/client/internal";
+import type { CompletedJob, JobInfo, JobState } from "@synod/jobs/internal/worker";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";

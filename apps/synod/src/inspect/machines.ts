@@ -1,9 +1,9 @@
 /** `synod machines`: lists machines, reads their states, and calls them. */
 import { wholeNumber } from "@synod/cli/command-line";
 import { shellWord } from "@synod/cli/output";
-import type { StateEntry, StatePage, ValueSummary } from "@synod/client";
 import { NameNotFound } from "@synod/client/internal";
 import { showBytes } from "@synod/client/internal/prompt";
+import type { StateEntry, StatePage, ValueSummary } from "@synod/executor/internal";
 import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";

@@ -1,7 +1,7 @@
 /** `synod runs`: lists workflows and their runs, and shows, signals, cancels, retries or removes a run. */
 import { plainFlag } from "@synod/cli/command-line";
-import type { RunStatus } from "@synod/client";
 import { NameNotFound } from "@synod/client/internal";
+import type { RunStatus } from "@synod/workflows/internal/worker";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";

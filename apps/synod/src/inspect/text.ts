@@ -1,7 +1,7 @@
 /** Tables, values and times for a terminal. Users' text passes through here, so that it cannot contain control characters. */
+import { visible } from "@synod/calls/internal";
 import { shellWord } from "@synod/cli/output";
 import { toReadableJson } from "@synod/client/internal";
-import { visible } from "@synod/client/internal/prompt";
 
 type Row = readonly (string | number | undefined)[];
 

@@ -1,5 +1,5 @@
 /** A run for people: its steps in the order of their starts, and what gets it going. */
-import type { RunStatus, StepStatus } from "@synod/client";
+import type { RunStatus, StepStatus } from "@synod/workflows/internal/worker";
 import { showTime } from "../time-flag.ts";
 import { fields, showData, showDuration, table, type CommandLine } from "./text.ts";
 

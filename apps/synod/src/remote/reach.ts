@@ -1,14 +1,14 @@
 /** Connects to a cluster whose nodes run elsewhere, as given by flags, the environment or a file. */
-import { CommandRefused, connect, Unreachable, UnreadableReply } from "@synod/client";
-import type { ConnectOptions, RemoteCluster } from "@synod/client";
-import { clientVariables, loadClientConfig, type ClientFlag } from "@synod/node/internal/client";
+import { CommandRefused, UnreadableReply } from "@synod/calls/internal";
+import { failWith, ProgramError, Refused } from "@synod/cli/failure";
+import { print } from "@synod/cli/output";
+import { connect, Unreachable, type ConnectOptions, type RemoteCluster } from "@synod/client";
 import { ShellError, showJson } from "@synod/client/internal/prompt";
+import { clientVariables, loadClientConfig, type ClientFlag } from "@synod/node/internal/client";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import type * as Scope from "effect/Scope";
-import { failWith, ProgramError, Refused } from "@synod/cli/failure";
 import { configFile, flagsOf, typedFlags } from "../node/flags.ts";
-import { print } from "@synod/cli/output";
 
 export const place = { config: configFile, ...flagsOf(clientVariables) };
 export type Place = { readonly config: Option.Option<string> } & Readonly<Record<ClientFlag, Option.Option<string>>>;

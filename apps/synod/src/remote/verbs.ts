@@ -2,11 +2,10 @@
  * Commands for a cluster whose nodes run elsewhere, other than those of its store. They work at the prompt and as
  * commands of the program.
  */
-import type { CallOptions, CopyProgress, RemoteCluster, RoleState } from "@synod/client";
-import { standingOf, witnessesOf } from "@synod/client/internal";
-import * as Effect from "effect/Effect";
+import type { CallOptions } from "@synod/calls/internal";
 import { openLine } from "@synod/cli/progress-line";
-import { resolve } from "node:path";
+import type { CopyProgress, RemoteCluster, RoleState } from "@synod/client";
+import { standingOf, witnessesOf } from "@synod/client/internal";
 import {
   membersOf,
   parseNode,
@@ -16,6 +15,8 @@ import {
   type Report,
   type Verb,
 } from "@synod/client/internal/prompt";
+import * as Effect from "effect/Effect";
+import { resolve } from "node:path";
 import { writeBackup } from "./write-backup.ts";
 
 export const clusterVerbs: Readonly<Record<string, Verb<RemoteCluster>>> = {

@@ -1,16 +1,17 @@
 /**
  * `synod watch` prints the keys with a prefix and then each change, until the reader ends.
  */
+import { visible } from "@synod/calls/internal";
+import { json, wholeNumber } from "@synod/cli/command-line";
 import { attempt } from "@synod/cli/failure";
+import { print } from "@synod/cli/output";
 import type { Change } from "@synod/client";
-import { showKey, textOrBase64, visible, visibleBytes } from "@synod/client/internal/prompt";
+import { showKey, textOrBase64, visibleBytes } from "@synod/client/internal/prompt";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { json, wholeNumber } from "@synod/cli/command-line";
-import { print } from "@synod/cli/output";
 import { explained, following, place, reach, type Place } from "./reach.ts";
 
 interface Asked extends Place {

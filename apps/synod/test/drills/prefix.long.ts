@@ -1,9 +1,9 @@
 import { recordOf } from "@synod/client/internal";
-import { revisionTimes } from "@synod/machines/internal";
+import { revisionTimes } from "@synod/node-state/internal";
 import { expect, test, vi } from "vitest";
+import { runHere } from "../run-here.ts";
 import { all, Drill, patiently } from "./drill.ts";
 import { Load } from "./load.ts";
-import { runHere } from "../run-here.ts";
 
 const patient = { deadlineMs: patiently.timeout };
 

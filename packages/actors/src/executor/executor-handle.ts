@@ -1,8 +1,9 @@
 /** The thread of an executor, seen from the thread of its replica. It replaces a thread that is stuck or has ended. */
-import type { ExecutorLink } from "@synod/driver/internal";
-import { builtInMachines, messageOf, stepKind } from "@synod/machines/internal";
-import type { Abort, Need, Turn, TurnResult } from "@synod/machines/internal";
+import { type ExecutorLink, stepKind, type Abort, type Turn, type TurnResult } from "@synod/executor/internal";
+import type { Need } from "@synod/machines/internal";
+import { messageOf } from "@synod/replica/internal";
 import { errorCode } from "@synod/storage/internal";
+import { builtInMachines } from "@synod/workflows/internal";
 import { clearInterval, setInterval } from "node:timers";
 import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
 import type { DefinitionsModule } from "../control.ts";

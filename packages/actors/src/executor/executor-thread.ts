@@ -1,5 +1,6 @@
 /** The script of an executor's thread. It is the only thread of a node that runs the code of machines. */
-import { Executor, messageOf, stepKind, type Turn } from "@synod/machines/internal";
+import { Executor, stepKind, type Turn } from "@synod/executor/internal";
+import { messageOf } from "@synod/replica/internal";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers";
 import { workerData } from "node:worker_threads";

@@ -1,5 +1,6 @@
 /** What passes between the thread of an executor and that of its replica. */
-import type { Need, TurnResult } from "@synod/machines/internal";
+import type { TurnResult } from "@synod/executor/internal";
+import type { Need } from "@synod/machines/internal";
 import type { MessagePort } from "node:worker_threads";
 import type { DefinitionsModule } from "../control.ts";
 import type { FiguresMessage } from "./reports.ts";

@@ -1,5 +1,5 @@
 /** Keeps what the threads of a node's executor have told about themselves, so that a report never waits for one. */
-import type { FailedBegin, Figures, MachineFigures } from "@synod/machines/internal";
+import type { FailedBegin, Figures, MachineFigures } from "@synod/executor/internal";
 import { performance } from "node:perf_hooks";
 import type { Worker } from "node:worker_threads";
 

@@ -1,6 +1,9 @@
 /**
  * Makes a protocol run in threads, as its definition says: combines each role with the part that receives its results.
  */
+import { leavingConsumer, type Front } from "@synod/driver/internal";
+import { isRequestForExecutor } from "@synod/machines/internal";
+import { expiryEntryOf, firstEntryOf, timeEntryFor } from "@synod/node-state/internal";
 import {
   addressOf,
   type AnyMessage,
@@ -14,14 +17,7 @@ import {
   type RoleMachine,
   type SnapshotPart,
 } from "@synod/protocol/internal";
-import { leavingConsumer, type Front } from "@synod/driver/internal";
-import {
-  expiryEntryOf,
-  firstEntryOf,
-  isRequestForExecutor,
-  newInterference,
-  timeEntryFor,
-} from "@synod/machines/internal";
+import { newInterference } from "@synod/replica/internal";
 import type { ActorContext, HostedProtocol, Part } from "./hosted.ts";
 import { replicationOf } from "./replica.ts";
 

@@ -2,6 +2,9 @@
  * The interface of a protocol that runs in threads. Synod's own protocols are made from their definitions; another
  * program may implement it directly.
  */
+import type { Consumer, Host, ReplicationOptions } from "@synod/driver";
+import { entryCodec, RoleActor, type Front, type SnapshotRefusal } from "@synod/driver/internal";
+import type { DispatcherOptions } from "@synod/executor/internal";
 import type {
   Access,
   AnyMessage,
@@ -16,19 +19,11 @@ import type {
   Signatures,
 } from "@synod/protocol";
 import type { Joiners, ProtocolOptions, Service } from "@synod/protocol/internal";
-import type { Consumer, Host, ReplicationOptions } from "@synod/driver";
-import {
-  entryCodec,
-  RoleActor,
-  type DispatcherOptions,
-  type Front,
-  type SnapshotRefusal,
-} from "@synod/driver/internal";
-import type { MachineError, StateMachine } from "@synod/machines/internal";
-import type { NodeClock } from "../node-clock.ts";
+import type { MachineError, StateMachine } from "@synod/replica/internal";
 import type { Log, SnapshotStore, StorageError } from "@synod/storage";
 import type { Codec } from "@synod/wire";
 import type { MemberFacts } from "../member-facts.ts";
+import type { NodeClock } from "../node-clock.ts";
 
 /** What the thread offers to a role and its replica. */
 export interface ActorContext {

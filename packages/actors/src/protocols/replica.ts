@@ -1,4 +1,7 @@
 /** The replica that applies the chosen values, for every protocol that replicates a state machine. */
+import { DueProposals, Replication, type Front, type ReplicationOptions } from "@synod/driver/internal";
+import { Dispatcher } from "@synod/executor/internal";
+import { OverdueReads, expiryEntryOf, StoreWithMachines } from "@synod/node-state/internal";
 import {
   addressOf,
   tickMilliseconds,
@@ -8,15 +11,7 @@ import {
   type Response,
 } from "@synod/protocol";
 import type { ReplicaTraits, SnapshotPart } from "@synod/protocol/internal";
-import {
-  Dispatcher,
-  DueProposals,
-  OverdueReads,
-  Replication,
-  type Front,
-  type ReplicationOptions,
-} from "@synod/driver/internal";
-import { expiryEntryOf, Replica, StoreWithMachines } from "@synod/machines/internal";
+import { Replica } from "@synod/replica/internal";
 import type { ActorContext } from "./hosted.ts";
 
 /** @typeParam Message the messages of the protocol, including those that the replica sends */

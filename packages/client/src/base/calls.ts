@@ -4,11 +4,8 @@
  *
  *     call ──> queued ──> under way, repeated ──> answered, or failed
  */
+import { promiseForCaller, onAbort, admit, type CallOptions, Cancelled, Closed, Timeout } from "@synod/calls/internal";
 import { tickMilliseconds, type Address } from "@synod/protocol";
-import { promiseForCaller } from "./caller-stack.ts";
-import { onAbort } from "./abort-listeners.ts";
-import { admit, type CallOptions } from "./admission.ts";
-import { Cancelled, Closed, Timeout } from "../errors.ts";
 import type { ClientContext, ClientRole } from "./client-base.ts";
 
 /**

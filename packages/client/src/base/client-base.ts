@@ -2,14 +2,14 @@
  * The common part of all clients in the cluster's own process, which connects them to the threads through message ports. Each
  * kind of client adds a `ClientRole`: a session or a list of calls.
  */
-import { addressOf, tickMilliseconds, type Address, type Layout } from "@synod/protocol";
+import { idleTickMs, rareTickMs, realTime, type Time } from "@synod/calls/internal";
 import { Host, type HostedActor } from "@synod/driver";
+import { addressOf, tickMilliseconds, type Address, type Layout } from "@synod/protocol";
 import type { Endpoint } from "@synod/transports";
 import { MessagePortTransport, type PathEnd } from "@synod/transports/message-port";
 import { newCodec } from "@synod/wire";
 import { setImmediate } from "node:timers";
 import { signalClose } from "./close-signal.ts";
-import { idleTickMs, rareTickMs, realTime, type Time } from "./time.ts";
 
 /** The members of a host that a client uses. */
 export type ClientHost<Message> = Pick<Host<Message>, "attach" | "detach" | "send" | "wake" | "counters">;

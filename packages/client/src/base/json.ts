@@ -1,5 +1,5 @@
 /** The form of answers in JSON, which has neither bytes nor bigints. */
-import { isBytes } from "@synod/machines/internal";
+import { isBytes } from "@synod/store/internal";
 import { byteString } from "@synod/wire/internal";
 import { exactText } from "./texts.ts";
 

@@ -1,11 +1,13 @@
 /**
  * Callers use keys and values as text or bytes; messages contain bytes.
  */
-import { LimitError, NotText, readValue } from "@synod/machines";
-import { illFormed, keyData, largeValueData, valueData } from "@synod/machines/internal";
+import { CommandRefused, UnreadableReply } from "@synod/calls/internal";
 import { limits } from "@synod/protocol";
+import { LimitError, NotText } from "@synod/replica";
+import { illFormed } from "@synod/replica/internal";
+import { readValue } from "@synod/store";
+import { keyData, largeValueData, valueData } from "@synod/store/internal";
 import type { ByteReader } from "@synod/wire";
-import { CommandRefused, UnreadableReply } from "../errors.ts";
 
 /**
  * Returns the argument if it is valid text or bytes.

@@ -1,5 +1,5 @@
+import { Timeout } from "@synod/calls/internal";
 import type { Redirect } from "@synod/protocol/internal";
-import { Timeout } from "../errors.ts";
 
 /** The error of a call that was redirected to a node to which the client has no connection. Nodes do not forward requests. */
 export function unreachableLeader(

@@ -1,9 +1,6 @@
 /**
  * A call of a client as an effect: its errors are in the type, and an effect that is interrupted cancels its call.
  */
-import { LimitError } from "@synod/machines";
-import * as Effect from "effect/Effect";
-import type { QueryOptions } from "../base/admission.ts";
 import {
   Cancelled,
   Closed,
@@ -15,8 +12,10 @@ import {
   SessionExpired,
   Timeout,
   UnreadableReply,
-  type ClientError,
-} from "../errors.ts";
+} from "@synod/calls/internal";
+import type { QueryOptions, ClientError } from "@synod/calls/internal";
+import { LimitError } from "@synod/replica";
+import * as Effect from "effect/Effect";
 
 export type Failure = ClientError | LimitError;
 /** The options of a read. */

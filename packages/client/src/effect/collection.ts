@@ -1,10 +1,10 @@
 /** A typed collection for Effect programs. */
+import { ChangesMissed, InvalidValue, type LockLost } from "@synod/calls/internal";
 import type * as Effect from "effect/Effect";
 import type * as Stream from "effect/Stream";
-import { ChangesMissed, InvalidValue, type LockLost } from "../errors.ts";
 import type { Collection, CollectionChange, CollectionEntry, Defined, ListOptions } from "../key-value/collection.ts";
-import type { PutOptions } from "../key-value/write-options.ts";
 import type { WatchOptions } from "../key-value/watch-types.ts";
+import type { PutOptions } from "../key-value/write-options.ts";
 import { isFailure, type Failure, type Reading } from "./call.ts";
 import { plainWrite, refusable, write, type StoreFailure, type Write, type Writing } from "./store.ts";
 import { streamOf } from "./stream.ts";

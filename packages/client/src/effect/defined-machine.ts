@@ -1,10 +1,9 @@
 /** The client of a defined machine for Effect programs. */
+import type { CallOptions, QueryOf } from "@synod/calls/internal";
 import { CallAborted, InvalidInput, QueueFull, QuotaExceeded, type MachineDefinition } from "@synod/machines/internal";
+import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "@synod/machines/internal";
 import * as Effect from "effect/Effect";
 import type * as Stream from "effect/Stream";
-import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "@synod/machines/internal";
-import type { CallOptions } from "../base/admission.ts";
-import type { QueryOf } from "../machines/types.ts";
 import { call, isFailure, type Failure, type Reading } from "./call.ts";
 import { streamOf } from "./stream.ts";
 

@@ -6,4 +6,4 @@ export type { CollectionEffects } from "./collection.ts";
 export { Multicast, type FollowRange } from "./multicast.ts";
 export { effectsOf, removeMachine, type EffectsOf } from "./defined-machine.ts";
 export { queueOf, scheduleOf, type QueueEffects } from "./jobs.ts";
-export { workflowEngineLayer, type WorkflowEngineOptions } from "./workflows/engine.ts";
+export { workflowEngineLayer, type WorkflowEngineOptions } from "@synod/workflows/internal/effect";

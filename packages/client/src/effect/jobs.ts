@@ -1,18 +1,28 @@
 /** Queues and schedules for Effect programs. */
+import { abortedBy } from "@synod/calls/internal";
+import type {
+  AddOptions,
+  DeadLetter,
+  Job,
+  JobCounts,
+  QueueOptions,
+  WorkOptions,
+  CompletedJob,
+  JobInfo,
+  JobListOptions,
+  ScheduledRun,
+  ScheduleOptions,
+} from "@synod/jobs/internal/worker";
 import { InvalidInput, QueueFull } from "@synod/machines/internal";
+import type { AddedJob } from "@synod/machines/internal";
 import * as Effect from "effect/Effect";
 import * as FiberSet from "effect/FiberSet";
 import type * as Scope from "effect/Scope";
 import type * as Stream from "effect/Stream";
-import { abortedBy } from "../base/abort-listeners.ts";
-import type { JobClients } from "../jobs/job-clients.ts";
-import type { AddedJob } from "@synod/machines/internal";
-import type { AddOptions, DeadLetter, Job, JobCounts, QueueOptions, WorkOptions } from "../jobs/queue.ts";
-import type { CompletedJob, JobInfo, JobListOptions } from "../jobs/queue.ts";
-import type { ScheduledRun, ScheduleOptions } from "../jobs/schedule.ts";
+import type { JobClients } from "../machines/job-clients.ts";
 import { call, isFailure, type Failure, type Reading } from "./call.ts";
-import { refusable } from "./store.ts";
 import { heldInScope } from "./held.ts";
+import { refusable } from "./store.ts";
 import { streamOf } from "./stream.ts";
 
 export interface QueueEffects<Data, Input = Data> {

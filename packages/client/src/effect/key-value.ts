@@ -1,18 +1,18 @@
 /**
  * The key-value client for Effect programs: the same client, with its errors in the types.
  */
-import { StoreError } from "@synod/machines";
+import { BarrierMissed, ChangesMissed, type LockLost } from "@synod/calls/internal";
+import { StoreError } from "@synod/store";
 import * as Context from "effect/Context";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import type * as Stream from "effect/Stream";
 import type { StandardSchemaV1 } from "effect/StandardSchema";
-import { BarrierMissed, ChangesMissed, type LockLost } from "../errors.ts";
+import type * as Stream from "effect/Stream";
 import type { BarrierOptions } from "../key-value/barrier.ts";
 import type { KeyValueClient } from "../key-value/key-value.ts";
-import type { EntryPage, KeyPage, PageOptions } from "../key-value/pages.ts";
-import type { Lock, LockOptions, SemaphoreOptions } from "../key-value/lock.ts";
 import type { LockHolder } from "../key-value/lock-holder.ts";
+import type { Lock, LockOptions, SemaphoreOptions } from "../key-value/lock.ts";
+import type { EntryPage, KeyPage, PageOptions } from "../key-value/pages.ts";
 import type { Registration, RegistrationOptions } from "../key-value/registration.ts";
 import type { Held } from "../key-value/tenure.ts";
 import type { Change, WatchOptions } from "../key-value/watching.ts";

@@ -1,10 +1,10 @@
 /**
  * Plain messages for Effect programs: sending is an effect, and delivered messages are a stream.
  */
+import { MessagesMissed, UnreadableReply } from "@synod/calls/internal";
 import * as Context from "effect/Context";
 import type * as Effect from "effect/Effect";
 import type * as Stream from "effect/Stream";
-import { MessagesMissed, UnreadableReply } from "../errors.ts";
 import type { FollowOptions } from "../messages/following.ts";
 import type { MessageBatch } from "../messages/message-batch.ts";
 import type { WriteMessage } from "../messages/message-writer.ts";

@@ -1,8 +1,9 @@
 /**
  * The calls that need revisions, for Effect programs.
  */
-import { StoreError, type LeaseRecord, type RangeReply } from "@synod/machines";
-import type { Retention, RevisionChanges, TransactionReply } from "@synod/machines";
+import { InvalidValue, LockLost } from "@synod/calls/internal";
+import { StoreError } from "@synod/store";
+import type { LeaseRecord, RangeReply, Retention, RevisionChanges, TransactionReply } from "@synod/store";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import type * as Stream from "effect/Stream";
@@ -11,7 +12,6 @@ import { endInBackground, endLease } from "../key-value/leased-key.ts";
 import type { TransactionRequest, WithKeys } from "../key-value/requests.ts";
 import type { LeaseTerms, RangeQuery, StoreClient } from "../key-value/store.ts";
 import type { WriteOptions } from "../key-value/write-options.ts";
-import { InvalidValue, LockLost } from "../errors.ts";
 import { call, isFailure, type Failure, type Reading } from "./call.ts";
 import { heldInScope } from "./held.ts";
 import { streamOf } from "./stream.ts";

@@ -1,10 +1,10 @@
 /** What an operator can see of a cluster without the code of its users. */
-import { inspectionName, queues, requireText, schedules, workflows } from "@synod/machines/internal";
-import type { MachineSummary, NamePage, QueueSummary, ScheduleSummary } from "@synod/machines/internal";
-import type { StatePage, StateRequest, WorkflowSummary } from "@synod/machines/internal";
+import { type QueryOptions, queryOptions, requireKnown } from "@synod/calls/internal";
+import { inspectionName, type MachineSummary, type StatePage, type StateRequest } from "@synod/executor/internal";
+import { queues, schedules, type QueueSummary, type ScheduleSummary } from "@synod/jobs/internal";
+import { requireText, type NamePage } from "@synod/machines/internal";
 import { encodePlaces, readPlaces, type Place } from "@synod/store/internal";
-import type { QueryOptions } from "../base/admission.ts";
-import { queryOptions, requireKnown } from "../base/known-options.ts";
+import { workflows, type WorkflowSummary } from "@synod/workflows/internal";
 import { nameIn } from "../key-value/leased-key.ts";
 import type { MachineClients } from "../machines/machine-clients.ts";
 import type { Connection } from "../session/connection.ts";

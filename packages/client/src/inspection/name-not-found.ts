@@ -1,4 +1,4 @@
-import { nearest } from "../base/nearest.ts";
+import { nearest } from "@synod/calls/internal";
 
 /** More names than these are not listed. */
 const maxListed = 8;

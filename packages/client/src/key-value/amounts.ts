@@ -1,7 +1,6 @@
 /** Checks the numbers of commands. Without a check, `Infinity` and `NaN` would be written as 0, and -1 as a large number. */
-import type { Retention } from "@synod/machines";
-import { requireKnown, type Known } from "../base/known-options.ts";
-import { amountOf } from "../base/numbers.ts";
+import { requireKnown, type Known, amountOf } from "@synod/calls/internal";
+import type { Retention } from "@synod/store";
 
 const retentionOptions: Known<Retention> = { changes: true, sizeBytes: true, seconds: true };
 

@@ -2,11 +2,20 @@
  * A transaction as a function that reads, decides and writes. Its writes are stored only if nothing that it has read
  * was changed meanwhile; otherwise the function runs again.
  */
-import { largeValueData, StoreError, type Comparison, type KeyRange, type KeyRecord } from "@synod/machines/internal";
-import type { Operation, RangeReply, RangeRequest, Transaction, TransactionReply } from "@synod/machines/internal";
+import { requireKnown } from "@synod/calls/internal";
+import { largeValueData, StoreError } from "@synod/store/internal";
+import type {
+  Comparison,
+  KeyRange,
+  KeyRecord,
+  Operation,
+  RangeReply,
+  RangeRequest,
+  Transaction,
+  TransactionReply,
+} from "@synod/store/internal";
 import { byteString } from "@synod/wire/internal";
 import { encodeKey, sound } from "../base/texts.ts";
-import { requireKnown } from "../base/known-options.ts";
 import type { WriteOptions } from "./write-options.ts";
 
 type Data = string | Uint8Array;

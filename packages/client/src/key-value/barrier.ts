@@ -3,12 +3,11 @@
  * When enough of them exist, the client that comes last writes to all of these keys in one transaction, and so lets their
  * clients pass. Clients that come later form the next group.
  */
-import type { KeyRecord } from "@synod/machines";
+import { admit, afterEarlierSteps, lasting, showValue, BarrierMissed, SessionExpired } from "@synod/calls/internal";
+import type { CallOptions } from "@synod/calls/internal";
+import type { KeyRecord } from "@synod/store";
 import { maxOperations } from "@synod/store/internal";
-import { admit, afterEarlierSteps, lasting, type CallOptions } from "../base/admission.ts";
-import { showValue } from "../base/numbers.ts";
 import { encodeValue } from "../base/texts.ts";
-import { BarrierMissed, SessionExpired } from "../errors.ts";
 import { LeasedKey, leaveToExpire, prefixOf, releaseOnAbort, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
 import type { StoreClient } from "./store.ts";

@@ -5,15 +5,11 @@
  * the last answer ended, whatever has happened to the others. Changes that the reader has not requested yet wait in the
  * store, not here. Each answer holds the next changes for a while, so a compaction does not end a watch that keeps up.
  */
-import { readHistory, StoreError, type HistoryPage, type KeyRange, type RevisionChanges } from "@synod/machines";
-import { encodeHistory, type ChangePlace, type KeyChange } from "@synod/machines/internal";
-import { lasting } from "../base/admission.ts";
-import { showValue } from "../base/numbers.ts";
-import { Cancelled, Closed } from "../errors.ts";
+import { lasting, showValue, Cancelled, Closed, leavable, answerTo, eachAs } from "@synod/calls/internal";
+import type { Known, Routine, RoutineStream } from "@synod/calls/internal";
+import { readHistory, StoreError, type HistoryPage, type KeyRange, type RevisionChanges } from "@synod/store";
+import { encodeHistory, type ChangePlace, type KeyChange } from "@synod/store/internal";
 import { withJson } from "../base/json.ts";
-import type { Known } from "../base/known-options.ts";
-import { leavable } from "../base/leavable.ts";
-import { answerTo, eachAs, type Routine, type RoutineStream } from "../base/routine.ts";
 import type { Session } from "../session/session.ts";
 import { keysOptions, type WithKeys } from "./requests.ts";
 

@@ -1,11 +1,8 @@
 /** JSON values of one schema, under the keys that begin with one prefix. */
+import { requireKnown, requireWanted, leavable, promiseOf, resultOf } from "@synod/calls/internal";
+import type { QueryOptions, Known, Routine } from "@synod/calls/internal";
 import { limits } from "@synod/protocol";
 import type { StandardSchemaV1 } from "effect/StandardSchema";
-import type { QueryOptions } from "../base/admission.ts";
-import { requireKnown, type Known } from "../base/known-options.ts";
-import { requireWanted } from "../base/shared-call.ts";
-import { leavable } from "../base/leavable.ts";
-import { promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { decodeText } from "../base/texts.ts";
 import { readValue, writeValue } from "./json-values.ts";
 import type { EntryPage, PageOptions } from "./pages.ts";

@@ -1,16 +1,14 @@
 /**
  * The part of the client with which programs coordinate: locks, elections, semaphores, barriers and registries.
  */
-import type { CallOptions } from "../base/admission.ts";
+import { type CallOptions, queryOptions, requireKnown, signalOption, promiseOf } from "@synod/calls/internal";
 import type { Connection } from "../session/connection.ts";
-import { queryOptions, requireKnown, signalOption } from "../base/known-options.ts";
-import { promiseOf } from "../base/routine.ts";
 import { passBarrier, requireSize, type BarrierOptions } from "./barrier.ts";
 import { Election } from "./election.ts";
 import { prefixOf, type LeasedStore } from "./leased-key.ts";
 import { holderOf, type HolderOptions, type LockHolder } from "./lock-holder.ts";
-import { breakLock, lockOptions, takeLock, type Lock, type LockOptions, type SemaphoreOptions } from "./lock.ts";
 import type { LockLink } from "./lock-queue.ts";
+import { breakLock, lockOptions, takeLock, type Lock, type LockOptions, type SemaphoreOptions } from "./lock.ts";
 import { Registration, type RegistrationOptions } from "./registration.ts";
 import { StoreClient } from "./store.ts";
 import { ttlOf, type Held } from "./tenure.ts";

@@ -2,12 +2,10 @@
  * Elects one of several clients as the leader, for example the instance of a service that does a certain job. The
  * leader is the client that holds a lock.
  */
-import { leavable } from "../base/leavable.ts";
-import { requireKnown, signalOption } from "../base/known-options.ts";
+import { leavable, requireKnown, signalOption, eachOf, promiseOf } from "@synod/calls/internal";
 import { holderOf, tellHoldersUntil, type HolderOptions, type LockHolder } from "./lock-holder.ts";
-import type { Lock, LockOptions } from "./lock.ts";
 import type { LockLink } from "./lock-queue.ts";
-import { eachOf, promiseOf } from "../base/routine.ts";
+import type { Lock, LockOptions } from "./lock.ts";
 
 export interface ElectionOptions {
   readonly key: string;

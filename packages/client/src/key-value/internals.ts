@@ -1,8 +1,7 @@
 /** The calls of the store that only Synod's own packages use. */
+import { type CallOptions, type QueryOptions, eachOf } from "@synod/calls/internal";
 import { encodeImport, encodeStatus, readImported, readStatus } from "@synod/store/internal";
 import type { ImportBatch, RangePage, RangeRequest, StoreStatus } from "@synod/store/internal";
-import type { CallOptions, QueryOptions } from "../base/admission.ts";
-import { eachOf } from "../base/routine.ts";
 import type { Connection } from "../session/connection.ts";
 import { sessionPages, tellPages } from "./whole-range.ts";
 

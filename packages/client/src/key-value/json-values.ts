@@ -3,12 +3,12 @@
  * These functions are routines, so they wait only if the schema is asynchronous. A put then keeps its place among the
  * client's calls.
  */
-import { callLimit, exactKindOf } from "@synod/machines/internal";
-import { LimitError } from "@synod/machines";
+import { resultOf, type Routine, InvalidValue } from "@synod/calls/internal";
+import { LimitError } from "@synod/replica";
+import { callLimit } from "@synod/replica/internal";
+import { exactKindOf } from "@synod/values/internal";
 import type { StandardSchemaV1 } from "effect/StandardSchema";
 import { isDeepStrictEqual } from "node:util";
-import { resultOf, type Routine } from "../base/routine.ts";
-import { InvalidValue } from "../errors.ts";
 
 type Issues = InvalidValue["issues"];
 

@@ -1,9 +1,16 @@
 /** Renews a lease until its caller or its client ends that. */
-import { abortedBy } from "../base/abort-listeners.ts";
-import { lasting, type CallOptions } from "../base/admission.ts";
+import {
+  abortedBy,
+  lasting,
+  passed,
+  Cancelled,
+  Closed,
+  MachineHalted,
+  Overloaded,
+  SessionExpired,
+} from "@synod/calls/internal";
+import type { CallOptions } from "@synod/calls/internal";
 import { closeSignalOf } from "../base/close-signal.ts";
-import { passed } from "../base/pause.ts";
-import { Cancelled, Closed, MachineHalted, Overloaded, SessionExpired } from "../errors.ts";
 import type { Connection } from "../session/connection.ts";
 
 const renewalsOfTtl = 3;

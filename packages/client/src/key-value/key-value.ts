@@ -1,6 +1,9 @@
 /**
  * A client of the key-value machine. Keys and values are texts, stored as UTF-8, or bytes, stored as they are.
  */
+import { afterEarlierSteps, rejectUnknown, requireKnown, requireWanted, leavable, eachAs } from "@synod/calls/internal";
+import type { CallOptions, QueryOptions, RoutineStream } from "@synod/calls/internal";
+import { LimitError } from "@synod/replica";
 import {
   encodeAppend,
   encodeCas,
@@ -8,24 +11,19 @@ import {
   encodeDelete,
   encodeGet,
   encodePut,
-  LimitError,
   readBytes,
   readInteger,
   readOk,
-} from "@synod/machines";
+} from "@synod/store";
 import { asCopy } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { StandardSchemaV1 } from "effect/StandardSchema";
-import { afterEarlierSteps, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
-import { rejectUnknown, requireKnown } from "../base/known-options.ts";
-import { requireWanted } from "../base/shared-call.ts";
+import { copyOf, decodeText, encodeShortKey, readText } from "../base/texts.ts";
 import type { Connection } from "../session/connection.ts";
-import { leavable } from "../base/leavable.ts";
-import { CoordinationClient } from "./coordination.ts";
-import { eachAs, type RoutineStream } from "../base/routine.ts";
-import { appendLocked, casByRevision, casLocked, deleteLocked, putByTransaction } from "./locked-writes.ts";
 import { Collection } from "./collection.ts";
+import { CoordinationClient } from "./coordination.ts";
+import { appendLocked, casByRevision, casLocked, deleteLocked, putByTransaction } from "./locked-writes.ts";
 import {
   encodeWhere,
   entryPage,
@@ -38,6 +36,7 @@ import {
 } from "./pages.ts";
 import { Updates } from "./updates.ts";
 import { watchOptions } from "./watch-types.ts";
+import { watch, type Change, type Told, type WatchOptions } from "./watching.ts";
 import {
   ownOptions,
   putOptions,
@@ -46,8 +45,6 @@ import {
   type PutOptions,
   type WriteOptions,
 } from "./write-options.ts";
-import { copyOf, decodeText, encodeShortKey, readText } from "../base/texts.ts";
-import { watch, type Change, type Told, type WatchOptions } from "./watching.ts";
 
 export class KeyValueClient extends CoordinationClient {
   readonly #connection: Connection;

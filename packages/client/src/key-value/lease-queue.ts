@@ -4,10 +4,10 @@
  *
  * Barriers and registries are such queues, and so are etcd's locks and elections.
  */
-import { StoreError, type KeyRange, type RevisionChanges, type Transaction } from "@synod/machines";
-import type { Operation } from "@synod/machines/internal";
-import type { RangeReply, RangeRequest, TransactionReply } from "@synod/store";
-import type { CallOptions } from "../base/admission.ts";
+import type { CallOptions } from "@synod/calls/internal";
+import { StoreError } from "@synod/store";
+import type { KeyRange, RevisionChanges, Transaction, RangeReply, RangeRequest, TransactionReply } from "@synod/store";
+import type { Operation } from "@synod/store/internal";
 import { encodeKey } from "../base/texts.ts";
 import type { ChangesOptions } from "./changes.ts";
 

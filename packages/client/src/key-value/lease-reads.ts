@@ -1,8 +1,16 @@
 /** Queries about leases. Each asks for one answer first, which shows one moment, and for pages only if that answer is too large. */
-import { encodeLease, encodeLeases, readKeys, readLease, readLeases, type LeaseRecord } from "@synod/machines/internal";
-import { encodeLaterLeases, encodeLeaseKeys } from "@synod/store/internal";
+import { CommandRefused } from "@synod/calls/internal";
+import {
+  encodeLease,
+  encodeLeases,
+  readKeys,
+  readLease,
+  readLeases,
+  encodeLaterLeases,
+  encodeLeaseKeys,
+} from "@synod/store/internal";
+import type { LeaseRecord } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import { CommandRefused } from "../errors.ts";
 
 type Ask = <Answer>(encode: (query: ByteWriter) => void, decode: (reply: ByteReader) => Answer) => Promise<Answer>;
 

@@ -2,13 +2,9 @@
  * An entry of a queue that exists as long as its client. The store deletes it when the client releases it, or has not
  * reached the cluster for `ttlMs`.
  */
-import { StoreError } from "@synod/machines";
-import { onAbort } from "../base/abort-listeners.ts";
-import { lasting, type CallOptions } from "../base/admission.ts";
-import { answerTo } from "../base/routine.ts";
+import { onAbort, lasting, type CallOptions, answerTo, type Time, SessionExpired } from "@synod/calls/internal";
+import { StoreError } from "@synod/store";
 import { encodeKey, encodeValue } from "../base/texts.ts";
-import type { Time } from "../base/time.ts";
-import { SessionExpired } from "../errors.ts";
 import { LeaseQueue, type QueueEntry } from "./lease-queue.ts";
 import type { LockOptions } from "./lock.ts";
 import type { StoreClient } from "./store.ts";

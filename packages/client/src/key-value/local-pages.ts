@@ -1,8 +1,8 @@
 /** Reads a range from a store in this process, such as one that was rebuilt from a backup. */
-import { encodeRange, readRangePage, type RangePage, type RangeRequest } from "@synod/machines/internal";
-import type { KeyValueMachine } from "@synod/store/internal";
+import { answerTo, eachOf } from "@synod/calls/internal";
+import { encodeRange, readRangePage } from "@synod/store/internal";
+import type { RangePage, RangeRequest, KeyValueMachine } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
-import { answerTo, eachOf } from "../base/routine.ts";
 import { tellPages, type ReadPage } from "./whole-range.ts";
 
 export function pagesOf(store: Pick<KeyValueMachine, "query">, range: RangeRequest): AsyncIterable<RangePage> {

@@ -1,8 +1,6 @@
 /** Finds the holder of a lock. The queue still has a holder that has died, so a holder counts only once it has renewed its place. */
+import { lasting, nextOf, type Routine, type RoutineStream, Cancelled, Closed } from "@synod/calls/internal";
 import { lockCalls } from "@synod/store/internal";
-import { lasting } from "../base/admission.ts";
-import { nextOf, type Routine, type RoutineStream } from "../base/routine.ts";
-import { Cancelled, Closed } from "../errors.ts";
 import { LockQueue, type LockLink } from "./lock-queue.ts";
 import { minTtlMs } from "./tenure.ts";
 

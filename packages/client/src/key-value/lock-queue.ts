@@ -1,12 +1,9 @@
 /** The calls of one client to the store's queue of a lock. */
+import { abortedBy, lasting, answerTo, run, Cancelled } from "@synod/calls/internal";
+import type { CallOptions, Routine, Time } from "@synod/calls/internal";
 import { clockMargin, lockCalls, readLockReply, type LockReply } from "@synod/store/internal";
 import type { ByteWriter } from "@synod/wire";
-import { abortedBy } from "../base/abort-listeners.ts";
-import { lasting, type CallOptions } from "../base/admission.ts";
-import { answerTo, run, type Routine } from "../base/routine.ts";
 import { encodeKey } from "../base/texts.ts";
-import type { Time } from "../base/time.ts";
-import { Cancelled } from "../errors.ts";
 import type { Session } from "../session/session.ts";
 
 /** The parts of a connection that locks need. */

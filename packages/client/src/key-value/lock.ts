@@ -2,14 +2,10 @@
  * A lock, or a place of a semaphore. The store has a queue for it, in which each client renews its place while it waits and while
  * it holds the lock. Each client uses its own clock; the clocks may show different times, but must run at about the same speed.
  */
+import { onAbort, lasting, pause, promiseOf, run, SessionExpired } from "@synod/calls/internal";
+import type { CallOptions, Known, Routine } from "@synod/calls/internal";
 import type { Random } from "@synod/protocol";
 import { lockCalls } from "@synod/store/internal";
-import { onAbort } from "../base/abort-listeners.ts";
-import { lasting, type CallOptions } from "../base/admission.ts";
-import type { Known } from "../base/known-options.ts";
-import { pause } from "../base/pause.ts";
-import { promiseOf, run, type Routine } from "../base/routine.ts";
-import { SessionExpired } from "../errors.ts";
 import { ignore, LockQueue, type LockLink } from "./lock-queue.ts";
 import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import { beatsOfTtl, Tenure, type Held } from "./tenure.ts";

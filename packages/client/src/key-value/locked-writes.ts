@@ -1,9 +1,9 @@
 /**
  * The plain writes as transactions, which can compare the token of a lock or a revision, and let a key expire.
  */
-import { keyData, largeValueData, type Comparison } from "@synod/machines/internal";
+import { showValue } from "@synod/calls/internal";
 import { limits } from "@synod/protocol";
-import { showValue } from "../base/numbers.ts";
+import { keyData, largeValueData, type Comparison } from "@synod/store/internal";
 import { encodeValue, sound } from "../base/texts.ts";
 import type { StoreClient } from "./store.ts";
 import type { Changed, Updates } from "./updates.ts";

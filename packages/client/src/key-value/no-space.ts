@@ -1,4 +1,4 @@
-import { StoreError } from "@synod/machines";
+import { StoreError } from "@synod/store";
 
 /** The pause before work that waits anyway tries a refused write again. */
 export const noSpacePauseMs = 500;

@@ -1,11 +1,8 @@
 /** The calls that list keys page by page. */
-import { encodeEntries, encodeKeys, readEntries } from "@synod/machines/internal";
+import { type QueryOptions, type Known, showValue } from "@synod/calls/internal";
 import { limits } from "@synod/protocol";
-import { readEntriesAs, readKeysAs } from "@synod/store/internal";
+import { encodeEntries, encodeKeys, readEntries, readEntriesAs, readKeysAs } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import type { QueryOptions } from "../base/admission.ts";
-import type { Known } from "../base/known-options.ts";
-import { showValue } from "../base/numbers.ts";
 import type { Session } from "../session/session.ts";
 import { storeOptions } from "./write-options.ts";
 

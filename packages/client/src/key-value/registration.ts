@@ -2,16 +2,23 @@
  * An entry in a registry, such as the address of a service. It exists as long as its client. If the client could not
  * reach the cluster for so long that its entry was deleted, it makes a new one as soon as it can.
  */
-import { abortedBy } from "../base/abort-listeners.ts";
-import { admit, afterEarlierSteps, type CallOptions } from "../base/admission.ts";
+import {
+  abortedBy,
+  admit,
+  afterEarlierSteps,
+  requireKnown,
+  passed,
+  Cancelled,
+  MachineHalted,
+  Overloaded,
+  Timeout,
+} from "@synod/calls/internal";
+import type { CallOptions } from "@synod/calls/internal";
 import { textOrBase64 } from "../base/json.ts";
-import { requireKnown } from "../base/known-options.ts";
 import { copyOf, encodeValue } from "../base/texts.ts";
-import { passed } from "../base/pause.ts";
-import { Cancelled, MachineHalted, Overloaded, Timeout } from "../errors.ts";
-import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import { LeasedKey, leaveToExpire, requireName, type Data, type LeasedStore } from "./leased-key.ts";
 import type { LockOptions } from "./lock.ts";
+import { isNoSpace, noSpacePauseMs } from "./no-space.ts";
 import { nothingToDo, ownOptions, storeOptions } from "./write-options.ts";
 
 export type RegistrationOptions = Pick<LockOptions, "ttlMs" | "signal">;

@@ -1,8 +1,6 @@
 /** The replicated store for code that encodes its own calls, and its implementation on sessions. */
+import { promiseForCaller, type Signal, lasting } from "@synod/calls/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import { promiseForCaller } from "../base/caller-stack.ts";
-import type { Signal } from "../base/abort-listeners.ts";
-import { lasting } from "../base/admission.ts";
 import type { Connection } from "../session/connection.ts";
 
 export type Encode = (call: ByteWriter) => void;

@@ -2,11 +2,9 @@
  * Ranges and transactions as callers write them: with text or bytes, with `prefix`, and without the parts that they do not
  * need. The functions here check them, and return the complete form that the store takes.
  */
-import type { Comparison, DeleteOperation, KeyRange, PutOperation, RangeRequest, Transaction } from "@synod/machines";
-import { keyData, largeValueData, type Operation } from "@synod/machines/internal";
-import { behindAll } from "@synod/store/internal";
-import { requireKnown, type Known } from "../base/known-options.ts";
-import { showValue } from "../base/numbers.ts";
+import { requireKnown, type Known, showValue } from "@synod/calls/internal";
+import type { Comparison, DeleteOperation, KeyRange, PutOperation, RangeRequest, Transaction } from "@synod/store";
+import { keyData, largeValueData, type Operation, behindAll } from "@synod/store/internal";
 import { copyOf, sound } from "../base/texts.ts";
 
 type Data = string | Uint8Array;

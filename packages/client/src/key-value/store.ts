@@ -2,6 +2,18 @@
  * The calls of the store that need revisions: ranges, also of the past, transactions, changes and leases.
  */
 import {
+  promiseForCaller,
+  lasting,
+  requireKnown,
+  signalOption,
+  passed,
+  answerTo,
+  promiseOf,
+  resultOf,
+  LockLost,
+} from "@synod/calls/internal";
+import type { CallOptions, QueryOptions, Known, Routine } from "@synod/calls/internal";
+import {
   encodeCompact,
   encodeGrant,
   encodeHistory,
@@ -15,32 +27,27 @@ import {
   readRangePage,
   readStoreRevision,
   requireSingleWrites,
-  type LeaseRecord,
-  type RangeReply,
-  type RangeRequest,
-  type Retention,
-  type Transaction,
-  type TransactionReply,
-} from "@synod/machines/internal";
-import { encodePagedTransaction, readPagedReply } from "@synod/store/internal";
+  encodePagedTransaction,
+  readPagedReply,
+} from "@synod/store/internal";
+import type {
+  LeaseRecord,
+  RangeReply,
+  RangeRequest,
+  Retention,
+  Transaction,
+  TransactionReply,
+} from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import { promiseForCaller } from "../base/caller-stack.ts";
-import { lasting, type CallOptions, type QueryOptions } from "../base/admission.ts";
 import { withJson } from "../base/json.ts";
-import { requireKnown, signalOption, type Known } from "../base/known-options.ts";
+import type { Connection } from "../session/connection.ts";
 import { leaseSecondsOf, retentionOf, revisionOf } from "./amounts.ts";
 import { Attempt, isCompactedAttempt } from "./attempt.ts";
 import { backoffMs } from "./backoff.ts";
-import { passed } from "../base/pause.ts";
-import { answerTo, promiseOf, resultOf, type Routine } from "../base/routine.ts";
 import { Changes, changesOptions, type ChangesOptions } from "./changes.ts";
-import { describeLease, listLeases } from "./lease-reads.ts";
 import { StoreInternals } from "./internals.ts";
-import { readRange, sessionPages } from "./whole-range.ts";
-import { isWhole, readWhole, type ReplyReads } from "./whole-reply.ts";
-import type { Connection } from "../session/connection.ts";
-import { LockLost } from "../errors.ts";
 import { keepLease } from "./keep-lease.ts";
+import { describeLease, listLeases } from "./lease-reads.ts";
 import {
   keyRangeOf,
   rangeOf,
@@ -49,6 +56,8 @@ import {
   type TransactionRequest,
   type WithKeys,
 } from "./requests.ts";
+import { readRange, sessionPages } from "./whole-range.ts";
+import { isWhole, readWhole, type ReplyReads } from "./whole-reply.ts";
 import { ownOptions, requireLock, storeOptions, underLock, type WriteOptions } from "./write-options.ts";
 
 /** A range can also be read from a replica that is slightly behind. */

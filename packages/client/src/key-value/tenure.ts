@@ -2,11 +2,18 @@
  * The time in which a client holds a lock, a place of a semaphore, or a key with a lease. The client confirms regularly that it is alive.
  * When it cannot do this in time, another client may have taken the lock, so the tenure ends.
  */
-import { lasting, type CallOptions } from "../base/admission.ts";
-import { showValue } from "../base/numbers.ts";
-import { run, type Routine } from "../base/routine.ts";
-import type { Time } from "../base/time.ts";
-import { Closed, LockLost, NoQuorum, Overloaded, SessionExpired, Timeout } from "../errors.ts";
+import {
+  lasting,
+  showValue,
+  run,
+  Closed,
+  LockLost,
+  NoQuorum,
+  Overloaded,
+  SessionExpired,
+  Timeout,
+} from "@synod/calls/internal";
+import type { CallOptions, Routine, Time } from "@synod/calls/internal";
 
 export const minTtlMs = 1000;
 const maxTtlMs = 24 * 60 * 60 * 1000;

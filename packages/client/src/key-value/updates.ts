@@ -5,17 +5,13 @@
  * Of n simultaneous attempts only one succeeds, so n callers would need n²/2 attempts. To avoid that, the updates of one
  * client wait in a queue for each key, and an update that lost against another client pauses.
  */
+import { onAbort, admit, passed, rareTickMs, Cancelled, Closed, Timeout } from "@synod/calls/internal";
 import { byteString } from "@synod/wire/internal";
-import { onAbort } from "../base/abort-listeners.ts";
-import { admit } from "../base/admission.ts";
 import { encodeKey } from "../base/texts.ts";
-import { passed } from "../base/pause.ts";
-import { rareTickMs } from "../base/time.ts";
-import { Cancelled, Closed, Timeout } from "../errors.ts";
 import type { Connection } from "../session/connection.ts";
 import { backoffMs } from "./backoff.ts";
-import { ownOptions, type WriteOptions } from "./write-options.ts";
 import type { StoreClient } from "./store.ts";
+import { ownOptions, type WriteOptions } from "./write-options.ts";
 
 type Data = string | Uint8Array;
 type Bytes = Uint8Array<ArrayBuffer>;

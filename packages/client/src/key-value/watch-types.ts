@@ -1,5 +1,5 @@
 /** The options and the reports of `watch`. */
-import type { Known } from "../base/known-options.ts";
+import type { Known } from "@synod/calls/internal";
 
 export interface WatchOptions {
   /**

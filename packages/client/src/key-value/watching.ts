@@ -2,16 +2,13 @@
  * A watch: reports the keys with a prefix and their values, and then each change. It is a view of `changes` that begins
  * with a list. If the next changes are compacted, it lists the keys again, and finds out by itself which are gone.
  */
-import { StoreError, type KeyRange } from "@synod/machines";
-import { encodeRange, readRangePage, type PageRequest, type RangePage } from "@synod/machines/internal";
+import { lasting, showValue, answerTo, nextOf, Cancelled, ChangesMissed, Closed } from "@synod/calls/internal";
+import type { Routine, RoutineStream } from "@synod/calls/internal";
 import { limits } from "@synod/protocol";
-import { behindAll } from "@synod/store/internal";
+import { StoreError, type KeyRange } from "@synod/store";
+import { encodeRange, readRangePage, type PageRequest, type RangePage, behindAll } from "@synod/store/internal";
 import { byteString } from "@synod/wire/internal";
-import { lasting } from "../base/admission.ts";
-import { showValue } from "../base/numbers.ts";
-import { answerTo, nextOf, type Routine, type RoutineStream } from "../base/routine.ts";
 import { encodeKey } from "../base/texts.ts";
-import { Cancelled, ChangesMissed, Closed } from "../errors.ts";
 import type { Session } from "../session/session.ts";
 import { tellChanges } from "./changes.ts";
 import type { Told, WatchOptions } from "./watch-types.ts";

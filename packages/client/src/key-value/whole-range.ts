@@ -2,10 +2,9 @@
  * Reads a range of keys that may be too large for one answer. The client reads it page by page, all as of the revision
  * of the first page. Each page holds this revision, so that a compaction does not end the reading.
  */
+import { type QueryOptions, answerTo, nextOf, type Routine, type RoutineStream } from "@synod/calls/internal";
 import { encodeRange, readerOrderOf, readRangePage, StoreError } from "@synod/store/internal";
 import type { PageOf, PageQuery, PageRequest, RangePage, RangeReply } from "@synod/store/internal";
-import type { QueryOptions } from "../base/admission.ts";
-import { answerTo, nextOf, type Routine, type RoutineStream } from "../base/routine.ts";
 import type { Session } from "../session/session.ts";
 
 /** How often the client starts a range again if its revision is compacted while the client reads it. */

@@ -1,15 +1,18 @@
 /** Completes the reply to a transaction: reads the large results that the store has left out from its history. */
-import { StoreError, type HistoryPage, type HistoryRequest, type KeyRecord } from "@synod/machines/internal";
+import { promiseOf, type Routine, CommandRefused } from "@synod/calls/internal";
+import { StoreError, mayWrite } from "@synod/store/internal";
 import type {
+  HistoryPage,
+  HistoryRequest,
+  KeyRecord,
   DeleteOperation,
   Operation,
   OperationReply,
   Transaction,
   TransactionReply,
-} from "@synod/machines/internal";
-import { mayWrite, type LeftOut, type PagedReply } from "@synod/store/internal";
-import { promiseOf, type Routine } from "../base/routine.ts";
-import { CommandRefused } from "../errors.ts";
+  LeftOut,
+  PagedReply,
+} from "@synod/store/internal";
 import { readRange, type ReadPage } from "./whole-range.ts";
 
 /** The reads of a replica that has applied the transaction. */

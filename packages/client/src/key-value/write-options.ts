@@ -2,10 +2,8 @@
  * Writes that only the holder of a lock may make. One transaction compares the token and writes. Thus the store itself refuses a
  * client that has lost the lock and does not know it yet.
  */
-import type { LeaseRecord, Transaction } from "@synod/machines";
-import type { CallOptions, QueryOptions } from "../base/admission.ts";
-import { queryOptions, type Known } from "../base/known-options.ts";
-import { showValue } from "../base/numbers.ts";
+import { type CallOptions, type QueryOptions, queryOptions, type Known, showValue } from "@synod/calls/internal";
+import type { LeaseRecord, Transaction } from "@synod/store";
 import { encodeKey } from "../base/texts.ts";
 
 /** The name of a lock, and the token of its holder. */

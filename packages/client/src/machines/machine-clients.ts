@@ -1,10 +1,8 @@
 /** The clients of a cluster's defined machines. They share one session, which sends nothing else. */
+import { queryOptions, requireKnown, answerOf, MachineCalls } from "@synod/calls/internal";
+import type { CallOptions, MachineSession, ClientOf } from "@synod/calls/internal";
 import { encodeRemoval, readOutcome, requireText, type MachineDefinition } from "@synod/machines/internal";
-import type { CallOptions } from "../base/admission.ts";
-import { queryOptions, requireKnown } from "../base/known-options.ts";
 import type { Connection } from "../session/connection.ts";
-import { answerOf, MachineCalls, type MachineSession } from "./machine-calls.ts";
-import type { ClientOf } from "./types.ts";
 
 /** The members of a connection that these clients use. */
 export interface MachineConnection extends Pick<Connection, "requireLeader" | "requireAdministration"> {

@@ -1,11 +1,10 @@
 /**
  * The receiving half of a client for plain messages: it requests delivered messages from its member, piece by piece.
  */
+import { showValue, MessagesMissed } from "@synod/calls/internal";
 import { addressOf, nodeOf, type Address, type Value } from "@synod/protocol";
-import type { Delivered, PlainMessage } from "@synod/protocol/internal/derecho";
 import { endlessWithProgress } from "@synod/protocol/internal";
-import { showValue } from "../base/numbers.ts";
-import { MessagesMissed } from "../errors.ts";
+import type { Delivered, PlainMessage } from "@synod/protocol/internal/derecho";
 import type { ClientContext } from "../base/client-base.ts";
 import { MessageBatch } from "./message-batch.ts";
 import { MessageMemory, type Parcel } from "./message-memory.ts";

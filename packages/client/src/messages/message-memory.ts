@@ -10,10 +10,10 @@
  *
  * Members treat a position like any plain message: they send, log and deliver it.
  */
+import { realTime, type Time } from "@synod/calls/internal";
 import { limits, type Value } from "@synod/protocol";
 import { integer, setInteger, setU32, u32 } from "@synod/wire";
 import { Pace, type Follower } from "./pace.ts";
-import { realTime, type Time } from "../base/time.ts";
 
 /** A piece of memory. Only the thread of the clients uses it, so it is not shared: copying is three times as fast. */
 export interface Chunk {

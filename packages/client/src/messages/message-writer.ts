@@ -4,9 +4,10 @@
  * `messagesOf` reads them.
  */
 import { limits } from "@synod/protocol";
-import { isBytes, LimitError } from "@synod/machines/internal";
-import type { Chunk, MessageMemory, Parcel } from "./message-memory.ts";
+import { LimitError } from "@synod/replica/internal";
+import { isBytes } from "@synod/store/internal";
 import { sound } from "../base/texts.ts";
+import type { Chunk, MessageMemory, Parcel } from "./message-memory.ts";
 
 /** The size of the number before each message, and of the mark. */
 export const wordBytes = 4;

@@ -1,22 +1,20 @@
 /**
  * Sends and receives plain messages through a member. All members deliver all messages in the same order.
  */
-import { isBytes } from "@synod/machines/internal";
+import { queryOptions, rejectUnknown, requireKnown, WrongService, leavable } from "@synod/calls/internal";
+import type { CallOptions, Known, NotPermitted } from "@synod/calls/internal";
 import { addressOf, type Access } from "@synod/protocol";
 import type { PlainMessage } from "@synod/protocol/derecho";
+import { isBytes } from "@synod/store/internal";
 import type { Endpoint } from "@synod/transports";
 import type { PathEnd } from "@synod/transports/message-port";
-import type { CallOptions } from "../base/admission.ts";
-import { queryOptions, rejectUnknown, requireKnown, type Known } from "../base/known-options.ts";
-import { WrongService, type NotPermitted } from "../errors.ts";
-import { Following, type FollowOptions } from "./following.ts";
 import { ClientBase, type ClientPlace } from "../base/client-base.ts";
-import { leavable } from "../base/leavable.ts";
+import { decodeText } from "../base/texts.ts";
+import { Following, type FollowOptions } from "./following.ts";
 import type { MessageBatch } from "./message-batch.ts";
 import type { MessageMemory } from "./message-memory.ts";
 import type { WriteMessage } from "./message-writer.ts";
 import { Publisher } from "./publisher.ts";
-import { decodeText } from "../base/texts.ts";
 
 const followOptions: Known<FollowOptions> = { from: true, through: true, signal: true };
 

@@ -1,8 +1,8 @@
 /**
  * Explains why messages were given up at their deadline without being sent. No member delivers them.
  */
+import { NoQuorum, Overloaded, Timeout, type ClientError } from "@synod/calls/internal";
 import type { NoQuorum as NoQuorumMessage, Overloaded as OverloadedMessage, Redirect } from "@synod/protocol/internal";
-import { NoQuorum, Overloaded, Timeout, type ClientError } from "../errors.ts";
 
 /** The reason why a member cannot send: its refusal, or its absence. */
 export type Hindrance = Redirect | OverloadedMessage | NoQuorumMessage | { readonly kind: "Down" };

@@ -2,20 +2,25 @@
  * The sending half of a client of plain messages. It writes messages directly to their final place, and lets its member
  * send them in order.
  */
+import {
+  defaultDeadlineMs,
+  warnOnce,
+  showValue,
+  Cancelled,
+  Closed,
+  Overloaded,
+  Timeout,
+  requireWanted,
+  SharedCall,
+} from "@synod/calls/internal";
+import type { CallOptions, NotPermitted } from "@synod/calls/internal";
 import { addressOf, limits } from "@synod/protocol";
 import type { Delivered, Follow, PlainMessage, Publish } from "@synod/protocol/internal/derecho";
-import { isBytes } from "@synod/machines/internal";
+import { isBytes } from "@synod/store/internal";
 import { setImmediate } from "node:timers";
-import { defaultDeadlineMs, type CallOptions } from "../base/admission.ts";
 import { Calls, type Call, type CallsOptions } from "../base/calls.ts";
-import { warnOnce } from "../base/known-options.ts";
-import { showValue } from "../base/numbers.ts";
-import { Cancelled, Closed, Overloaded, Timeout, type NotPermitted } from "../errors.ts";
 import type { ClientContext } from "../base/client-base.ts";
 import { MessageMemory, placeOf, type Chunk } from "./message-memory.ts";
-import { notSentFor, type Hindrance } from "./not-sent.ts";
-import { Series } from "./series.ts";
-import { requireWanted, SharedCall } from "../base/shared-call.ts";
 import {
   MessageWriter,
   requireFit,
@@ -26,6 +31,8 @@ import {
   type Draft,
   type WriteMessage,
 } from "./message-writer.ts";
+import { notSentFor, type Hindrance } from "./not-sent.ts";
+import { Series } from "./series.ts";
 
 interface Publication {
   readonly sequence: number;

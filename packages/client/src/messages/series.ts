@@ -1,5 +1,5 @@
 /** The batches of one call of `sendAll` or `sendEach` that are under way, beginning with the oldest. */
-import { afterEarlierSteps } from "../base/admission.ts";
+import { afterEarlierSteps } from "@synod/calls/internal";
 import type { Draft } from "./message-writer.ts";
 
 export class Series {

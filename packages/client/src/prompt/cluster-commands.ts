@@ -1,8 +1,8 @@
 /**
  * The commands for every cluster: showing its state, and stopping and restarting its parts.
  */
+import type { CallOptions } from "@synod/calls/internal";
 import type { NodeRole } from "@synod/protocol";
-import type { CallOptions } from "../base/admission.ts";
 import { commandsOf, ShellError, type ShellCommands } from "./shell.ts";
 import { statusVerbs, type Watched } from "./status-verbs.ts";
 

@@ -1,7 +1,7 @@
 /** Completes a line that is being typed: with the name of a command, or with an existing key. */
-import type { KeyValueClient } from "../key-value/key-value.ts";
+import { visible } from "@synod/calls/internal";
 import { exactText } from "../base/texts.ts";
-import { visible } from "./visible.ts";
+import type { KeyValueClient } from "../key-value/key-value.ts";
 import { findCommand, type ShellCommands } from "./shell.ts";
 import { quoteWord, readWord, WordsError } from "./words.ts";
 

@@ -1,14 +1,15 @@
 /**
  * The commands of plain messages, which all members of a cluster deliver in the same order.
  */
+import { visible } from "@synod/calls/internal";
 import { limits } from "@synod/protocol";
+import { textOrBase64 } from "../base/json.ts";
 import type { MulticastClient } from "../messages/multicast.ts";
 import type { ClusterStatus } from "../status.ts";
 import { parseNode } from "./cluster-commands.ts";
-import { textOrBase64 } from "../base/json.ts";
 import { commandsOf, ShellError, withHelp, type ShellCommands, type Verb } from "./shell.ts";
 import type { Watched } from "./status-verbs.ts";
-import { visible, visibleBytes } from "./visible.ts";
+import { visibleBytes } from "./visible.ts";
 
 /** A cluster whose members can send plain messages. */
 export interface Multicasting extends Watched {

@@ -1,13 +1,14 @@
 /**
  * The commands of a store that need revisions.
  */
-import type { Comparison, KeyRecord, Operation, Transaction } from "@synod/machines/internal";
-import type { KeyValueClient } from "../key-value/key-value.ts";
+import { visible } from "@synod/calls/internal";
+import type { Comparison, KeyRecord, Operation, Transaction } from "@synod/store/internal";
 import { encodeKey } from "../base/texts.ts";
+import type { KeyValueClient } from "../key-value/key-value.ts";
 import type { Report } from "./reply.ts";
 import { ShellError, type Verb } from "./shell.ts";
 import { showKey } from "./store-commands.ts";
-import { visible, visibleBytes } from "./visible.ts";
+import { visibleBytes } from "./visible.ts";
 
 export type RevisionClient = Pick<
   KeyValueClient,

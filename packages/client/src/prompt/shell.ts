@@ -1,5 +1,5 @@
 /** Runs a line as one of several named commands. Each line has one reply. */
-import type { QueryOptions } from "../base/admission.ts";
+import type { QueryOptions } from "@synod/calls/internal";
 import type { WriteOptions } from "../key-value/write-options.ts";
 import type { Answer, Reply } from "./reply.ts";
 import { readWord, splitWords } from "./words.ts";

@@ -1,14 +1,15 @@
 /**
  * The commands of a key-value store.
  */
+import { visible } from "@synod/calls/internal";
 import { limits } from "@synod/protocol";
-import type { KeyValueClient } from "../key-value/key-value.ts";
-import { visible, visibleBytes } from "./visible.ts";
-import type { Report } from "./reply.ts";
-import type { KeyPage } from "../key-value/pages.ts";
 import { textOrBase64 } from "../base/json.ts";
 import { exactText } from "../base/texts.ts";
+import type { KeyValueClient } from "../key-value/key-value.ts";
+import type { KeyPage } from "../key-value/pages.ts";
+import type { Report } from "./reply.ts";
 import { ShellError, type Verb } from "./shell.ts";
+import { visibleBytes } from "./visible.ts";
 import { quoteWord } from "./words.ts";
 
 export type StoreClient = Pick<

@@ -3,13 +3,9 @@
  * for the direction of writing, which reorder the rest of a line.
  */
 
+import { escaped, visible } from "@synod/calls/internal";
 import { byteString } from "@synod/wire/internal";
 import { exactText } from "../base/texts.ts";
-
-/** One line, with each control character as `\x1b` or `\u202e`. */
-export function visible(text: string): string {
-  return text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, escaped);
-}
 
 /** Like `visible`, but keeps line breaks and tabs. */
 export function visibleLines(text: string): string {
@@ -36,7 +32,4 @@ export function oneLine(text: string): string {
   return visible(text.replace(/\s+/g, (gap) => (gap.includes("\n") ? " " : gap)));
 }
 
-function escaped(character: string): string {
-  const code = character.charCodeAt(0).toString(16);
-  return code.length > 2 ? `\\u${code.padStart(4, "0")}` : `\\x${code.padStart(2, "0")}`;
-}
+export { visible } from "@synod/calls/internal";

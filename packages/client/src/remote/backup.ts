@@ -1,8 +1,8 @@
 /**
  * A backup from one node of a cluster, part by part, as fast as its reader takes them.
  */
+import { NotPermitted } from "@synod/calls/internal";
 import type { Connection } from "../session/connection.ts";
-import { NotPermitted } from "../errors.ts";
 import { readNothing } from "./empty-read.ts";
 import { NotAnswered } from "./errors.ts";
 import type { Questions } from "./questions.ts";

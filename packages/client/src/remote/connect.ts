@@ -2,27 +2,23 @@
  * Clients for a cluster whose nodes run in separate processes, on this host or on others. They have the same interface
  * as those of a cluster in the same process.
  */
+import { requireKnown, admit, ChangeRefused, NotPermitted, leavable } from "@synod/calls/internal";
+import type { Known, CallOptions, ClientOf } from "@synod/calls/internal";
+import type { Queue, QueueOptions, Schedule, ScheduleHandler, ScheduleOptions } from "@synod/jobs/internal/worker";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import type { NodeRole } from "@synod/protocol";
 import type { TlsKeys } from "@synod/transports/network";
+import type { WorkflowOf } from "@synod/workflows/internal/worker";
 import { AdministratorClient, type ChangeMade } from "../administrator.ts";
-import { requireKnown, type Known } from "../base/known-options.ts";
-import { admit, type CallOptions } from "../base/admission.ts";
-import { Connection, type ConnectionOptions } from "../session/connection.ts";
 import type { AttachedClient, ClientPlace } from "../base/client-base.ts";
-import { ChangeRefused, NotPermitted } from "../errors.ts";
-import { KeyValueClient } from "../key-value/key-value.ts";
-import { leavable } from "../base/leavable.ts";
 import { Inspector } from "../inspection/inspector.ts";
-import { JobClients } from "../jobs/job-clients.ts";
-import type { Queue, QueueOptions } from "../jobs/queue.ts";
-import type { Schedule, ScheduleHandler, ScheduleOptions } from "../jobs/schedule.ts";
-import type { WorkflowOf } from "../workflows/workflow.ts";
+import { KeyValueClient } from "../key-value/key-value.ts";
+import { JobClients } from "../machines/job-clients.ts";
 import { MachineClients } from "../machines/machine-clients.ts";
-import type { ClientOf } from "../machines/types.ts";
-import { MachineClient, type MachineCodec } from "../session/machine-client.ts";
 import { MessageMemory } from "../messages/message-memory.ts";
 import { MulticastClient, requireMember } from "../messages/multicast.ts";
+import { Connection, type ConnectionOptions } from "../session/connection.ts";
+import { MachineClient, type MachineCodec } from "../session/machine-client.ts";
 import { clusterStatusOf, type ClusterStatus, type RoleState } from "../status.ts";
 import { takeBackup } from "./backup.ts";
 import { readNothing } from "./empty-read.ts";

@@ -1,5 +1,4 @@
-import type { CallOptions } from "../base/admission.ts";
-import { CommandRefused } from "../errors.ts";
+import { type CallOptions, CommandRefused } from "@synod/calls/internal";
 import type { Connection } from "../session/connection.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { TaggedError } from "../base/tagged-error.ts";
+import { TaggedError } from "@synod/calls/internal";
 
 /** No node can be reached, or all nodes refuse this client. Nothing was sent. */
 export class Unreachable extends TaggedError("Unreachable")<{

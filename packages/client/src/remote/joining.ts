@@ -1,10 +1,9 @@
 /** Waits for a change of members as long as the copy of the state to the new node advances. */
-import type { CallOptions } from "../base/admission.ts";
-import type { RoleState } from "../status.ts";
-import { ChangeRefused, Timeout } from "../errors.ts";
-import { NotAnswered } from "./errors.ts";
+import { type CallOptions, ChangeRefused, Timeout } from "@synod/calls/internal";
 import { performance } from "node:perf_hooks";
 import { clearInterval, setInterval } from "node:timers";
+import type { RoleState } from "../status.ts";
+import { NotAnswered } from "./errors.ts";
 
 export interface CopyProgress {
   /** The slots that the new node has applied, and those that it knows to be chosen. */

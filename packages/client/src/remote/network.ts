@@ -2,10 +2,11 @@
  * Connects a process to the nodes of a cluster on other hosts, with one connection for each node, which all clients of
  * the process share. Any node can report the addresses of the others.
  */
-import { addressOf, limits, nodeOf, type Access, type Layout } from "@synod/protocol";
-import { readRevokedKeys } from "@synod/machines/internal";
+import { whenLate, Overloaded } from "@synod/calls/internal";
 import { Host } from "@synod/driver";
-import { NetworkTransport, Refused, type TlsKeys } from "@synod/transports/network";
+import { readRevokedKeys } from "@synod/node-state/internal";
+import { addressOf, limits, nodeOf, type Access, type Layout } from "@synod/protocol";
+import type { Endpoint } from "@synod/transports";
 import {
   certificateFaultOf,
   clientsOfProcess,
@@ -16,23 +17,21 @@ import {
   parsePlace,
   readObject,
 } from "@synod/transports/internal/network";
-import type { Endpoint } from "@synod/transports";
+import { NetworkTransport, Refused, type TlsKeys } from "@synod/transports/network";
 import { newCodec } from "@synod/wire";
 import { randomUUID } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers";
 import type { MessagePort } from "node:worker_threads";
 import type { ClientHost, ClientPlace } from "../base/client-base.ts";
-import { whenLate } from "../base/time.ts";
-import { Overloaded } from "../errors.ts";
 import { overNetwork } from "../session/pipelines.ts";
 import { Congestion } from "./congestion.ts";
 import { Unreachable } from "./errors.ts";
 import { ClientGate } from "./gate.ts";
 import { KnownNodes } from "./known-nodes.ts";
 import { loadLayout } from "./layouts.ts";
-import { RefusalWarning } from "./refusal-warning.ts";
 import { Questions } from "./questions.ts";
+import { RefusalWarning } from "./refusal-warning.ts";
 import type { Known } from "./welcome.ts";
 
 interface LocalNode {

@@ -1,9 +1,7 @@
 /**
  * Questions to a single node, separate from the protocol, such as its status.
  */
-import { promiseForCaller } from "../base/caller-stack.ts";
-import { whenLate } from "../base/time.ts";
-import { Cancelled } from "../errors.ts";
+import { promiseForCaller, whenLate, Cancelled } from "@synod/calls/internal";
 import { NotAnswered } from "./errors.ts";
 
 interface Open {

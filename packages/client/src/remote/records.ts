@@ -1,7 +1,8 @@
 /** Calls the records of a cluster, such as the names of its peers. They share one session, which sends nothing else. */
-import { encodeRecordCommand, encodeRecordQuery, readPlainData } from "@synod/machines/internal";
-import type { RecordCall, RecordDefinition } from "@synod/machines/internal";
-import type { CallOptions, QueryOptions } from "../base/admission.ts";
+import type { CallOptions, QueryOptions } from "@synod/calls/internal";
+import { encodeRecordCommand, encodeRecordQuery } from "@synod/node-state/internal";
+import type { RecordCall, RecordDefinition } from "@synod/node-state/internal";
+import { readValue as readPlainData } from "@synod/values/internal";
 import type { MachineClient } from "../session/machine-client.ts";
 import type { RemoteCluster } from "./connect.ts";
 

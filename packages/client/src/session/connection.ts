@@ -1,11 +1,10 @@
 /**
  * The client of a replicated state machine in the same process: a session behind message ports.
  */
+import { WrongService, type NotPermitted, type Time } from "@synod/calls/internal";
 import type { Access, ServiceMessage, StaleRead } from "@synod/protocol";
-import { WrongService, type NotPermitted } from "../errors.ts";
 import { ClientBase, type ClientPlace } from "../base/client-base.ts";
 import { Session } from "./session.ts";
-import type { Time } from "../base/time.ts";
 
 export interface ConnectionOptions extends ClientPlace {
   /** How the protocol of the cluster is used. */

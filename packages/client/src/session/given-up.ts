@@ -1,10 +1,10 @@
 /**
  * Explains why a session could not get an answer before the deadline: the last refusal, if every attempt was refused.
  */
+import { MachineHalted, NoQuorum, Overloaded, Timeout, type ClientError } from "@synod/calls/internal";
 import type { NoQuorum as NoQuorumMessage, Overloaded as OverloadedMessage, Redirect } from "@synod/protocol/internal";
-import type { Reply } from "@synod/machines";
+import type { Reply } from "@synod/replica";
 import { unreachableLeader } from "../base/unreachable-leader.ts";
-import { MachineHalted, NoQuorum, Overloaded, Timeout, type ClientError } from "../errors.ts";
 import type { ErrorOf } from "./intake.ts";
 
 export type HaltedReply = Extract<Reply, { readonly kind: "halted" }>;

@@ -2,14 +2,12 @@
  * Collects calls in batches, which the session sends, repeats and answers. This code runs for each command, so it creates as few
  * objects as possible: the promise, the call, and its arguments.
  */
+import { onAbort, admit, rareTickMs, Cancelled, Closed, CommandRefused, UnreadableReply } from "@synod/calls/internal";
+import type { Signal, CallOptions, WithAnySignal, ClientError, NotPermitted } from "@synod/calls/internal";
 import { limits } from "@synod/protocol";
-import { RequestWriter, type QueryWriter, type Refusal, type ReplyVisitor } from "@synod/machines";
-import { commandsOf, IllFormedText, queriesOf } from "@synod/machines/internal";
+import { RequestWriter, type QueryWriter, type Refusal, type ReplyVisitor } from "@synod/replica";
+import { commandsOf, IllFormedText, queriesOf } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
-import { onAbort, type Signal } from "../base/abort-listeners.ts";
-import { admit, type CallOptions, type WithAnySignal } from "../base/admission.ts";
-import { rareTickMs } from "../base/time.ts";
-import { Cancelled, Closed, CommandRefused, UnreadableReply, type ClientError, type NotPermitted } from "../errors.ts";
 import type { Witnesses } from "./witnesses.ts";
 
 /** Decodes an answer; throws the refusal of the machine. */

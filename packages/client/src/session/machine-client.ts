@@ -1,10 +1,9 @@
 /**
  * A client of any state machine, given the codec of its commands, queries and replies.
  */
+import { type CallOptions, type QueryOptions, queryOptions, rejectUnknown } from "@synod/calls/internal";
 import { encodeJson, readJson } from "@synod/machines/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import type { CallOptions, QueryOptions } from "../base/admission.ts";
-import { queryOptions, rejectUnknown } from "../base/known-options.ts";
 import type { Connection } from "./connection.ts";
 
 /** Converts the commands, queries and replies of a state machine to bytes and back. */

@@ -2,7 +2,7 @@
  * The unanswered requests of a session.
  */
 import { nodeOf, roleOf, type Access, type Address } from "@synod/protocol";
-import { encodeClose, encodeOpen, type Reply, type Sender } from "@synod/machines";
+import { encodeClose, encodeOpen, type Reply, type Sender } from "@synod/replica";
 import type { Batch } from "./intake.ts";
 import { Witnesses } from "./witnesses.ts";
 

@@ -2,11 +2,10 @@
  * The queue of queries. Queries that accept older answers travel separately, because a batch has a single answer, which
  * must be recent enough for all its callers.
  */
-import { QueryWriter } from "@synod/machines";
+import { type QueryOptions, type WithAnySignal, amountOf } from "@synod/calls/internal";
 import { anyAgeMs } from "@synod/protocol/internal";
+import { QueryWriter } from "@synod/replica";
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import type { QueryOptions, WithAnySignal } from "../base/admission.ts";
-import { amountOf } from "../base/numbers.ts";
 import { Intake, type Batch, type ErrorOf, type IntakeRules, type Waiting } from "./intake.ts";
 
 /**

@@ -1,7 +1,7 @@
 /**
  * The options and counters of a session.
  */
-import type { NotPermitted } from "../errors.ts";
+import type { NotPermitted } from "@synod/calls/internal";
 import type { Access, Address, Random, ServiceMessage, StaleRead } from "@synod/protocol";
 
 export interface SessionOptions {

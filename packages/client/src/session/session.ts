@@ -4,6 +4,8 @@
  *
  * Commands take effect in the order of the calls. By default, a query sees every command that was answered before it.
  */
+import { promiseForCaller, type CallOptions, type WithAnySignal, Closed, SessionExpired } from "@synod/calls/internal";
+import type { HostedActor } from "@synod/driver";
 import {
   addressOf,
   limits,
@@ -16,13 +18,9 @@ import {
   type ServiceMessage,
 } from "@synod/protocol";
 import { anyAgeMs, type Redirect } from "@synod/protocol/internal";
-import type { HostedActor } from "@synod/driver";
-import { addressRequest, numberRead, QueryWriter, ReplyReader, RequestWriter, type Reply } from "@synod/machines";
-import { encodeRead } from "@synod/machines/internal";
+import { addressRequest, numberRead, QueryWriter, ReplyReader, RequestWriter, type Reply } from "@synod/replica";
+import { encodeRead } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
-import { promiseForCaller } from "../base/caller-stack.ts";
-import type { CallOptions, WithAnySignal } from "../base/admission.ts";
-import { Closed, SessionExpired } from "../errors.ts";
 import { Abandoned } from "./abandoned.ts";
 import { givenUp, type HaltedReply, type LastRefusal } from "./given-up.ts";
 import { Intake, type Batch } from "./intake.ts";

@@ -1,23 +1,14 @@
 /** Machines, queues, schedules and workflows for unit tests: the real executor and clients in the test's thread, with a clock that it advances. */
-import {
-  faultOfNames,
-  isDefinitions,
-  jobLimits,
-  requireWhole,
-  TestNode,
-  type MachineDefinition,
-} from "@synod/machines/internal";
+import { type CallOptions, requireKnown, Closed, type ClientOf } from "@synod/calls/internal";
+import { faultOfNames, isDefinitions, TestNode } from "@synod/executor/internal";
+import { jobLimits } from "@synod/jobs/internal";
+import type { Queue, QueueOptions, Schedule, ScheduleHandler, ScheduleOptions } from "@synod/jobs/internal/worker";
+import { requireWhole, type MachineDefinition } from "@synod/machines/internal";
+import type { WorkflowOf } from "@synod/workflows/internal/worker";
 import { setImmediate } from "node:timers";
-import type { CallOptions } from "../base/admission.ts";
-import { requireKnown } from "../base/known-options.ts";
-import { Closed } from "../errors.ts";
 import { Inspector } from "../inspection/inspector.ts";
-import { JobClients } from "../jobs/job-clients.ts";
-import type { Queue, QueueOptions } from "../jobs/queue.ts";
-import type { Schedule, ScheduleHandler, ScheduleOptions } from "../jobs/schedule.ts";
+import { JobClients } from "../machines/job-clients.ts";
 import { MachineClients } from "../machines/machine-clients.ts";
-import type { ClientOf } from "../machines/types.ts";
-import type { WorkflowOf } from "../workflows/workflow.ts";
 import { TestSession } from "./test-session.ts";
 import { TestTime } from "./test-time.ts";
 

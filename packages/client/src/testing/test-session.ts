@@ -1,9 +1,9 @@
 /** Stands in for a session. Nothing is lost on the way to a `TestNode`, so it repeats nothing, and no deadline passes. */
-import { addressRequest, numberRead, QueryWriter, ReplyReader, RequestWriter } from "@synod/machines/internal";
-import { readQueryReply, type TestNode, type TestTurn } from "@synod/machines/internal";
+import { promiseForCaller, Closed } from "@synod/calls/internal";
+import type { TestNode, TestTurn } from "@synod/executor/internal";
+import { readQueryReply } from "@synod/machines/internal";
 import { addressOf } from "@synod/protocol";
-import { promiseForCaller } from "../base/caller-stack.ts";
-import { Closed } from "../errors.ts";
+import { addressRequest, numberRead, QueryWriter, ReplyReader, RequestWriter } from "@synod/replica/internal";
 import { Intake, type Batch } from "../session/intake.ts";
 import type { Session } from "../session/session.ts";
 

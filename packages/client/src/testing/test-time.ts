@@ -1,5 +1,5 @@
 /** A clock that stands still until a test moves it. */
-import type { Time } from "../base/time.ts";
+import type { Time } from "@synod/calls/internal";
 
 interface Beat {
   readonly run: () => void;

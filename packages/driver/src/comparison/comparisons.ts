@@ -10,7 +10,7 @@
  * and the two would then be the majority. The snapshot after a migration is even written only then, because it trims the log. If two
  * replicas differ, a third one needs that log to catch up and decide.
  */
-import { encodeCheck, MachineError, type Check, type Replica } from "@synod/machines/internal";
+import { encodeCheck, MachineError, type Check, type Replica } from "@synod/replica/internal";
 import { Round, whyWaitingFor } from "./round.ts";
 import { StateDigests } from "./state-digests.ts";
 

@@ -1,5 +1,5 @@
 /** Computes checksums of a replica's state in small steps, while commands go on. */
-import type { StateMachine } from "@synod/machines";
+import type { StateMachine } from "@synod/replica";
 import { crc32c } from "@synod/wire";
 
 /** The number of parts of a snapshot that are read at once. */

@@ -1,7 +1,6 @@
 /** What one caller may do. Both its certificate and its user must allow a call. */
-import type { KeyBounds } from "@synod/store/internal";
+import type { KeyRange, Operation, Transaction, KeyBounds } from "@synod/store/internal";
 import { etcdError } from "../errors.ts";
-import type { KeyRange, Operation, Transaction } from "../store.ts";
 import { findUser, root, type Accounts, type User } from "./accounts.ts";
 import { mayUse, rangesOf } from "./granted-ranges.ts";
 

@@ -1,9 +1,16 @@
 /** The store with the permissions of one caller. Each call is checked against the accounts of the slot in which it runs. */
+import type {
+  KeyRange,
+  LeaseRecord,
+  Operation,
+  RangeReply,
+  RangeRequest,
+  Transaction,
+  TransactionReply,
+} from "@synod/store/internal";
 import { callEach } from "../call-each.ts";
 import type { Call } from "../server/method.ts";
 import { isRefusal, type ReadOptions, type Store, type StoreCallOptions } from "../store.ts";
-import type { KeyRange, LeaseRecord, Operation, RangeReply, RangeRequest } from "../store.ts";
-import type { Transaction, TransactionReply } from "../store.ts";
 import type { Access } from "./access.ts";
 import type { Caller } from "./caller.ts";
 

@@ -1,5 +1,5 @@
 /** A server's copy of the accounts, which follows their changes. So a call is checked without reading them first. */
-import { NotPermitted } from "@synod/client";
+import { NotPermitted } from "@synod/calls/internal";
 import { setTimeout } from "node:timers/promises";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { throwGrpcError } from "../services/asking.ts";

@@ -1,6 +1,6 @@
 /** Copies all keys and leases into a store. An interrupted copy can be repeated: existing data is not written again. */
+import type { KeyRecord } from "@synod/store/internal";
 import pMap from "p-map";
-import type { KeyRecord } from "../store.ts";
 import { callEach } from "../call-each.ts";
 import type { Lease } from "../snapshot/read-store.ts";
 import { hexOf, type RenewedLeases } from "./renewed-leases.ts";

@@ -1,5 +1,5 @@
 /** Writes a copy to another etcd. */
-import { isDeadline } from "@synod/client/internal";
+import { isDeadline, type KeyRecord } from "@synod/store/internal";
 import type { Accounts } from "../auth/accounts.ts";
 import { codes, GrpcError, type EtcdErrorName } from "../errors.ts";
 import {
@@ -29,7 +29,6 @@ import {
 import type { Message } from "../protobuf/message.ts";
 import type { EtcdConnection } from "../remote/connection.ts";
 import { leaseIn } from "../remote/lease.ts";
-import type { KeyRecord } from "../store.ts";
 import type { CopyTarget } from "./copy.ts";
 import { hexOf, type LeaseTarget } from "./renewed-leases.ts";
 

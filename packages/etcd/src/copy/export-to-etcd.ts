@@ -1,10 +1,12 @@
 /** Copies a store into a running etcd. */
+import type { CallOptions } from "@synod/calls/internal";
+import type { KeyRecord } from "@synod/store/internal";
 import { randomBytes } from "node:crypto";
 import type { Accounts } from "../auth/accounts.ts";
 import { KnownAccounts } from "../auth/known-accounts.ts";
 import type { EtcdConnection } from "../remote/connection.ts";
 import { leaseOf, leasesOf, pagesOf } from "../snapshot/read-store.ts";
-import { storeOf, type CallOptions, type EtcdStore, type KeyRecord } from "../store.ts";
+import { storeOf, type EtcdStore } from "../store.ts";
 import { copy } from "./copy.ts";
 import { addAccounts, etcdKeys, etcdLeases } from "./etcd-target.ts";
 import { RenewedLeases } from "./renewed-leases.ts";

@@ -1,7 +1,9 @@
 /** Copies a running etcd into a store, and then each of its changes, until the operator switches over. */
+import type { KeyChange } from "@synod/store/internal";
 import { clearTimeout, setTimeout } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { crc32 } from "node:zlib";
+import { callEach } from "../call-each.ts";
 import { codes, GrpcError } from "../errors.ts";
 import { LeaseLeasesRequest, LeaseLeasesResponse } from "../messages/lease.ts";
 import { WatchRequest, WatchResponse } from "../messages/watch.ts";
@@ -10,9 +12,8 @@ import { leaseIn } from "../remote/lease.ts";
 import { withMajorityFirst } from "../remote/majority-first.ts";
 import { presentHeader } from "../remote/present-header.ts";
 import { changeOf } from "../snapshot/read-snapshot.ts";
-import { callEach } from "../call-each.ts";
 import { endedLease } from "../snapshot/read-store.ts";
-import type { EtcdStore, KeyChange } from "../store.ts";
+import type { EtcdStore } from "../store.ts";
 import { temporarySnapshot } from "./import-from-etcd.ts";
 import { ImportRefused } from "./import-refused.ts";
 import { Importer } from "./importer.ts";

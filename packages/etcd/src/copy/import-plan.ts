@@ -3,11 +3,11 @@
  * cluster, and different clusters can have the same id. So the content decides: an import continues only if the store
  * already has everything that would be skipped.
  */
+import type { KeyRecord } from "@synod/store/internal";
 import { setImmediate } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import type { EtcdSnapshot } from "../snapshot/read-snapshot.ts";
 import type { Page } from "../snapshot/read-store.ts";
-import type { KeyRecord } from "../store.ts";
 
 /** How far an import has come. A store remembers this. */
 export interface Position {

@@ -1,7 +1,8 @@
 /** The copies of etcd's leases in a store. None may expire, because that would take a revision that belongs to a change of etcd. */
+import type { CallOptions } from "@synod/calls/internal";
 import { callEach } from "../call-each.ts";
 import type { Lease } from "../snapshot/read-store.ts";
-import { isRefusal, type CallOptions, type EtcdStore } from "../store.ts";
+import { isRefusal, type EtcdStore } from "../store.ts";
 import { ImportRefused } from "./import-refused.ts";
 import { hexOf, RenewedLeases } from "./renewed-leases.ts";
 

@@ -1,16 +1,18 @@
 /** Writes the history of an etcd into a store, with etcd's revisions: first from a snapshot, then change by change. */
-import { LimitError } from "@synod/client";
+import type { CallOptions } from "@synod/calls/internal";
 import { internalsOf, type StoreInternals } from "@synod/client/internal";
+import { LimitError } from "@synod/replica";
+import type { KeyChange } from "@synod/store/internal";
 import { randomUUID } from "node:crypto";
 import { open, type FileHandle } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import { KnownAccounts } from "../auth/known-accounts.ts";
 import { merge, type Accounts, type User } from "../auth/accounts.ts";
+import { KnownAccounts } from "../auth/known-accounts.ts";
 import { requireAllWrites } from "../data-folder/require-all-writes.ts";
 import { verifyChecksum } from "../snapshot/checksum.ts";
 import { EtcdSnapshot } from "../snapshot/read-snapshot.ts";
 import { endedLease, pagesOf } from "../snapshot/read-store.ts";
-import { isRefusal, storeOf, type CallOptions, type EtcdStore, type KeyChange } from "../store.ts";
+import { isRefusal, storeOf, type EtcdStore } from "../store.ts";
 import { contentsOf, keyOf, nameOf, planOf, type Contents, type Plan, type Position } from "./import-plan.ts";
 import { ImportRefused } from "./import-refused.ts";
 import { ImportedLeases } from "./imported-leases.ts";

@@ -2,7 +2,7 @@
  * Serves gRPC over a stream of HTTP/2: each message has its length in front, and a status follows at the end. See
  * https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md
  */
-import type { Signal } from "@synod/client/internal";
+import type { Signal } from "@synod/calls/internal";
 import { clearTimeout, setTimeout } from "node:timers";
 import { gunzipSync } from "node:zlib";
 import { codes, GrpcError, unexpected } from "../errors.ts";
@@ -10,9 +10,6 @@ import type { Header } from "../http2/headers.ts";
 import type { Http2Stream, RequestReader } from "../http2/stream.ts";
 import { free, isWorthFreeing } from "../protobuf/answer-parts.ts";
 import { uint32At } from "../uint32.ts";
-import { peerOf, type Peer } from "./peer.ts";
-import { Received } from "./received.ts";
-import type { Requests, Take } from "./requests.ts";
 import {
   maxTimerMs,
   type Call,
@@ -22,6 +19,9 @@ import {
   type StreamMethod,
   type UnaryMethod,
 } from "./method.ts";
+import { peerOf, type Peer } from "./peer.ts";
+import { Received } from "./received.ts";
+import type { Requests, Take } from "./requests.ts";
 
 /** The largest request: 1.5 MiB, which is etcd's limit for its content, and the other fields. */
 export const mostMessageBytes = 2 * 1024 * 1024;

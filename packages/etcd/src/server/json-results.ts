@@ -1,5 +1,5 @@
 /** Writes the answers of a JSON stream in order. Each is a document on its own line, in the field `result`, as in etcd. */
-import type { Signal } from "@synod/client/internal";
+import type { Signal } from "@synod/calls/internal";
 import { scheduler } from "../scheduler.ts";
 import { largeTransferBytes } from "../transfers.ts";
 import type { SendJson } from "./method.ts";

@@ -2,7 +2,7 @@
  * A method of a service: its handler, and the types of its messages. It can be called with the binary format of gRPC
  * and with JSON.
  */
-import type { Signal } from "@synod/client/internal";
+import type { Signal } from "@synod/calls/internal";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { AnswerParts } from "../protobuf/answer-parts.ts";
 import { decode, MalformedMessage, TooManyFields } from "../protobuf/decode.ts";

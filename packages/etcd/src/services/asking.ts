@@ -1,8 +1,9 @@
 /** Calls the store for clients of etcd, and converts its errors to those of etcd. */
+import type { CallOptions } from "@synod/calls/internal";
 import { setImmediate } from "node:timers/promises";
 import { codes, etcdError, GrpcError, unexpected, type EtcdErrorName } from "../errors.ts";
 import type { Call } from "../server/method.ts";
-import type { CallOptions, ReadOptions } from "../store.ts";
+import type { ReadOptions } from "../store.ts";
 
 /**
  * How long a call of the store may take, in milliseconds: as long as the client waits, but not longer than etcd would

@@ -1,10 +1,17 @@
 /** Converts between the messages of etcd and the calls of the store. */
+import type {
+  Comparison,
+  KeyRange,
+  KeyRecord,
+  Operation,
+  OrderBy,
+  Transaction,
+  RangeRequest as StoreRange,
+} from "@synod/store/internal";
 import { codes, etcdError, GrpcError } from "../errors.ts";
-import { stepCount } from "../scheduler.ts";
 import type { Compare, KeyValue, PutRequest, RangeRequest, RequestOp, TxnRequest } from "../messages/kv.ts";
 import type { Draft, List, Message } from "../protobuf/message.ts";
-import type { Comparison, KeyRange, KeyRecord, Operation, OrderBy, Transaction } from "../store.ts";
-import type { RangeRequest as StoreRange } from "../store.ts";
+import { stepCount } from "../scheduler.ts";
 
 /** The largest number of operations in each list of a transaction, and of comparisons. */
 const maxOperations = 128;

@@ -1,5 +1,6 @@
 /** etcd's Election service: one of the candidates for a name is the leader, until its lease ends or it resigns. */
 import type { LeaseQueue } from "@synod/client/internal";
+import type { KeyRecord } from "@synod/store/internal";
 import { abortSignalOf } from "../close-signal.ts";
 import { codes, GrpcError } from "../errors.ts";
 import {
@@ -14,10 +15,9 @@ import {
   ResignResponse,
 } from "../messages/lease.ts";
 import type { Message } from "../protobuf/message.ts";
+import { scheduler } from "../scheduler.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
-import type { KeyRecord } from "../store.ts";
-import { scheduler } from "../scheduler.ts";
 import { largeTransferBytes } from "../transfers.ts";
 import { asked, optionsOf } from "./asking.ts";
 import type { Context } from "./context.ts";

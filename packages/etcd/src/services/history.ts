@@ -1,5 +1,5 @@
 /** Sets how much history the store keeps for clients of etcd, which read and watch earlier revisions. */
-import { Closed, NotPermitted, WrongService } from "@synod/client";
+import { Closed, NotPermitted, WrongService } from "@synod/calls/internal";
 import { clearInterval, setInterval } from "node:timers";
 import { setTimeout } from "node:timers/promises";
 import type { Store } from "../store.ts";

@@ -1,6 +1,14 @@
 /**
  * etcd's KV service.
  */
+import type {
+  KeyRecord,
+  Operation,
+  OperationReply,
+  RangeReply,
+  Transaction,
+  TransactionReply,
+} from "@synod/store/internal";
 import { etcdError } from "../errors.ts";
 import {
   CompactionRequest,
@@ -21,8 +29,7 @@ import {
 import type { Draft } from "../protobuf/message.ts";
 import { finiteStream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
-import type { KeyRecord, Operation, OperationReply, RangeReply, ReadOptions } from "../store.ts";
-import type { Transaction, TransactionReply } from "../store.ts";
+import type { ReadOptions } from "../store.ts";
 import { asked, optionsOf, readOptionsOf, throwGrpcError } from "./asking.ts";
 import type { Context } from "./context.ts";
 import { deleteOf, keyValueOf, keyValuesOf, putOf, rangeOf, transactionOf } from "./conversions.ts";

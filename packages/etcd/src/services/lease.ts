@@ -1,6 +1,7 @@
 /**
  * etcd's Lease service.
  */
+import type { LeaseRecord } from "@synod/store/internal";
 import { etcdError } from "../errors.ts";
 import {
   LeaseGrantRequest,
@@ -18,7 +19,6 @@ import {
 import type { Message } from "../protobuf/message.ts";
 import { answerInOrder } from "../server/in-order.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
-import type { LeaseRecord } from "../store.ts";
 import { asked, grpcErrorOf, optionsOf, requireWanted } from "./asking.ts";
 import type { Context } from "./context.ts";
 import { RenewalBatches } from "./renewal-batches.ts";

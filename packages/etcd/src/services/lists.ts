@@ -1,9 +1,9 @@
 /** Reads a list page by page, and encodes each page when it arrives, so that it needs no objects. */
 import { mayReadAgain } from "@synod/client/internal";
-import { readerOrderOf, SortedRecords, type PageOf } from "@synod/store/internal";
+import { type RangeReply, type RangeRequest, readerOrderOf, SortedRecords, type PageOf } from "@synod/store/internal";
 import { scheduler } from "../scheduler.ts";
 import type { Call } from "../server/method.ts";
-import type { RangeReply, RangeRequest, ReadOptions, Store } from "../store.ts";
+import type { ReadOptions, Store } from "../store.ts";
 import { cancelled } from "./asking.ts";
 import type { Context } from "./context.ts";
 import { encodeRecords } from "./encode-records.ts";

@@ -1,8 +1,9 @@
 /** The state of this member for `Status`, alarms and health. It is available quickly, also without a majority. */
+import type { StoreStatus } from "@synod/store/internal";
 import { codes } from "../errors.ts";
 import type { Call } from "../server/method.ts";
+import type { ReadOptions } from "../store.ts";
 import { grpcErrorOf } from "./asking.ts";
-import type { ReadOptions, StoreStatus } from "../store.ts";
 import type { AlarmView, Context, ClusterView } from "./context.ts";
 import { within } from "./within.ts";
 

@@ -2,11 +2,11 @@
  * Reads a snapshot of etcd, as written by `etcdctl snapshot save`, or the database in the data folder of a stopped
  * etcd.
  */
+import type { KeyChange } from "@synod/store/internal";
 import { noAccounts, type Accounts, type Grant, type User } from "../auth/accounts.ts";
 import { KeyValue } from "../messages/kv.ts";
 import { decode, MalformedMessage } from "../protobuf/decode.ts";
 import type { Message, MessageType } from "../protobuf/message.ts";
-import type { KeyChange } from "../store.ts";
 import { BoltFile, damaged, NoBoltFile } from "./bolt-reader.ts";
 import type { Lease } from "./read-store.ts";
 import { authKey, buckets, isDeletion, metaKey, revisionOf, StoredLease, StoredRole, StoredUser } from "./schema.ts";

@@ -1,10 +1,12 @@
 /**
  * Reads a whole store, in parts.
  */
+import type { CallOptions } from "@synod/calls/internal";
 import { internalsOf } from "@synod/client/internal";
+import type { KeyRecord } from "@synod/store/internal";
 import { callEach } from "../call-each.ts";
 import { maxLeaseSeconds } from "../messages/lease.ts";
-import { isRefusal, type CallOptions, type EtcdStore, type KeyRecord, type ReadOptions, type Store } from "../store.ts";
+import { isRefusal, type EtcdStore, type ReadOptions, type Store } from "../store.ts";
 
 /** Long enough that an import can renew the lease in time on a busy machine. */
 const endedSeconds = 5;

@@ -2,12 +2,13 @@
  * Writes a store as a snapshot with which an etcd can start. It contains the keys at one revision, with leases and
  * accounts. Earlier revisions are missing, as if they were compacted.
  */
+import type { CallOptions } from "@synod/calls/internal";
 import type { Accounts } from "../auth/accounts.ts";
 import { KnownAccounts } from "../auth/known-accounts.ts";
 import { KeyValue } from "../messages/kv.ts";
 import { free } from "../protobuf/answer-parts.ts";
 import { encode } from "../protobuf/encode.ts";
-import { isRefusal, storeOf, type CallOptions, type EtcdStore, type ReadOptions, type Store } from "../store.ts";
+import { isRefusal, storeOf, type EtcdStore, type ReadOptions, type Store } from "../store.ts";
 import { boltFile, entriesOf, joined, type Entries } from "./bolt-writer.ts";
 import { withChecksum } from "./checksum.ts";
 import { encodedPagesOf } from "./encoded-keys.ts";

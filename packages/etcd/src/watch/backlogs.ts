@@ -2,7 +2,7 @@
  * Limits the changes that watches keep while their clients are busy. The watches refer to the same changes, so they share one limit. The
  * watch that has waited longest gives up its changes first, and later reads them from the store.
  */
-import type { RevisionChanges } from "../store.ts";
+import type { RevisionChanges } from "@synod/store/internal";
 import { bytesOf } from "./encode-events.ts";
 import type { Events } from "./events.ts";
 import type { Follower } from "./followers.ts";

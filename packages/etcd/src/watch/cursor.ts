@@ -1,7 +1,7 @@
 /** A cursor on the store's log of changes. Its whole state is the next revision, so changes wait in the store, not here. */
-import type { HistoryPage, HistoryRequest } from "@synod/store/internal";
+import type { KeyChange, RevisionChanges, HistoryPage, HistoryRequest } from "@synod/store/internal";
 import { isWithin, widened } from "../ranges.ts";
-import type { KeyChange, ReadOptions, RevisionChanges, Store } from "../store.ts";
+import type { ReadOptions, Store } from "../store.ts";
 
 export interface Cursor extends Omit<HistoryRequest, "from"> {
   /** The first revision to read. */

@@ -1,7 +1,6 @@
 /** Encodes changes as the field `events` of a `WatchResponse`. */
-import { RecordInReply } from "@synod/store/internal";
+import { type KeyChange, type RevisionChanges, RecordInReply } from "@synod/store/internal";
 import { bytesSize, putNumber, putRecord, recordSize } from "../services/encode-records.ts";
-import type { KeyChange, RevisionChanges } from "../store.ts";
 
 /** What a watch wants of the changes in its range. */
 export interface EventFilter {

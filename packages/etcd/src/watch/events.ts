@@ -1,9 +1,9 @@
 /** The events of one revision, for all watches that get the same changes. Each form of them is encoded once. */
+import type { KeyChange, RevisionChanges } from "@synod/store/internal";
 import type { ResponseHeader } from "../messages/kv.ts";
 import { WatchResponse } from "../messages/watch.ts";
 import { encode } from "../protobuf/encode.ts";
 import type { Draft } from "../protobuf/message.ts";
-import type { KeyChange, RevisionChanges } from "../store.ts";
 import { encodeChanges, type EventFilter } from "./encode-events.ts";
 
 export class Events implements RevisionChanges {

@@ -2,13 +2,14 @@
  * The cursor that all watches share once they have caught up. So the load of the store does not depend on the number of watches. It
  * reads only the smallest range of keys that contains them all. A watch that falls too far behind leaves, and uses its own cursor again.
  */
-import type { Signal } from "@synod/client/internal";
+import type { Signal } from "@synod/calls/internal";
+import type { KeyRange, RevisionChanges } from "@synod/store/internal";
 import { Semaphore } from "async-mutex";
 import { CloseSignal } from "../close-signal.ts";
 import { etcdError } from "../errors.ts";
 import { contains, rangeOfAll, type WholeRange } from "../ranges.ts";
 import { scheduler } from "../scheduler.ts";
-import { isRefusal, type KeyRange, type RevisionChanges, type Store } from "../store.ts";
+import { isRefusal, type Store } from "../store.ts";
 import { Backlogs } from "./backlogs.ts";
 import { readChanges, type Cursor } from "./cursor.ts";
 import { Followers, type Follower } from "./followers.ts";

@@ -2,9 +2,8 @@
  * Finds the watches for a changed key. A range is kept under the beginning that all its keys share, so only the ranges under
  * a beginning of the changed key are examined one by one.
  */
-import { sharedStart } from "@synod/store/internal";
+import { type KeyChange, type RevisionChanges, sharedStart } from "@synod/store/internal";
 import { isWithin } from "../ranges.ts";
-import type { KeyChange, RevisionChanges } from "../store.ts";
 import { Events } from "./events.ts";
 
 export interface Follower {

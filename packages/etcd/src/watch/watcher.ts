@@ -2,13 +2,13 @@
  * One watch of a stream. It reads the log of changes with its own cursor until it has reached the feed, and then follows that. While
  * its client is busy, it keeps a few changes. After a longer pause it reads them again, so little must be stored for slow clients.
  */
+import type { RevisionChanges } from "@synod/store/internal";
 import type { Semaphore } from "async-mutex";
 import { CloseSignal } from "../close-signal.ts";
 import type { WatchCreateRequest } from "../messages/watch.ts";
 import type { Message } from "../protobuf/message.ts";
 import { scheduler } from "../scheduler.ts";
 import type { Context } from "../services/context.ts";
-import type { RevisionChanges } from "../store.ts";
 import { readChanges, type Cursor } from "./cursor.ts";
 import { bytesOf, encodeChanges, type EventFilter } from "./encode-events.ts";
 import type { Events } from "./events.ts";

@@ -1,7 +1,8 @@
 /**
  * Bugs of clients: wrong retries, and wrong conclusions from answers.
  */
-import { Overloaded, Session, type CallOptions, type SessionOptions } from "@synod/client";
+import { Overloaded, type CallOptions } from "@synod/calls/internal";
+import { Session, type SessionOptions } from "@synod/client";
 import type { Address, ServiceMessage } from "@synod/protocol";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import type { Exhibit } from "../exhibit.ts";

@@ -1,11 +1,12 @@
 /** Exhibits: bugs that appear only with an unusual number of sessions or simultaneous calls. */
-import { Session, type CallOptions, type SessionOptions } from "@synod/client";
+import type { CallOptions } from "@synod/calls/internal";
+import { Session, type SessionOptions } from "@synod/client";
 import type { Value } from "@synod/protocol";
-import { Replica, type ReplicaOptions, type Respond } from "@synod/machines";
+import { Replica, type ReplicaOptions, type Respond } from "@synod/replica";
 import type { ByteReader, ByteWriter } from "@synod/wire";
+import { changed, joined, type SessionBytes } from "../disks/snapshots-bytes.ts";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith } from "../parts/multi.ts";
-import { changed, joined, type SessionBytes } from "../disks/snapshots-bytes.ts";
 
 /** A replica that forgets sessions by its own rule. */
 abstract class ForgetfulReplica extends Replica {

@@ -1,5 +1,5 @@
 /** Exhibits: a store that is full. */
-import { commandKind, newStore } from "@synod/machines/internal";
+import { commandKind, newStore } from "@synod/store/internal";
 import { newHostedProtocol } from "@synod/world/internal/protocols";
 import type { Exhibit } from "../exhibit.ts";
 import { changed } from "../parts/changed.ts";

@@ -1,10 +1,11 @@
 /** Bugs of stores with revisions: leases, reads of ranges, and watches that report every change. */
-import { encodeRevoke, Replica, StoreError, type ReplicaOptions } from "@synod/machines/internal";
+import { NoQuorum, Timeout } from "@synod/calls/internal";
+import { readRange, tellChanges } from "@synod/client/internal/routines";
 import { addressOf, type Address } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
-import { NoQuorum, Timeout } from "@synod/client";
-import { readRange, tellChanges } from "@synod/client/internal/routines";
+import { Replica, type ReplicaOptions } from "@synod/replica/internal";
 import { PatchedRole } from "@synod/stage";
+import { encodeRevoke, StoreError } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import type { Fault } from "@synod/world";
 import type { Exhibit } from "../exhibit.ts";

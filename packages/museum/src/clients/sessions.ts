@@ -1,11 +1,11 @@
 /** Bugs in the way replicas remember which requests have run, and what the answers were. */
-import { Replica, type ReplicaOptions, type Respond, type StateMachine } from "@synod/machines";
 import type { Address, Value } from "@synod/protocol";
+import { Replica, type ReplicaOptions, type Respond, type StateMachine } from "@synod/replica";
 import { ByteReader, ByteWriter } from "@synod/wire";
+import { changed, joined } from "../disks/snapshots-bytes.ts";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith } from "../parts/multi.ts";
 import { closedBy, doneFor, openedAs, readDone, requestsOf, type FoundRequest } from "./sessions-bytes.ts";
-import { changed, joined } from "../disks/snapshots-bytes.ts";
 
 const sessionsKeptPerNode: Exhibit = {
   name: "sessions-kept-per-node",

@@ -1,7 +1,8 @@
 /** Bugs of watches: where they begin, and what they miss when they begin again. */
-import { ChangesMissed } from "@synod/client";
-import { answerTo, encodeWhere, nextOf, readRevision, watch } from "@synod/client/internal/routines";
-import { encodeRetain, type StateMachine } from "@synod/machines/internal";
+import { ChangesMissed, answerTo, nextOf } from "@synod/calls/internal";
+import { encodeWhere, readRevision, watch } from "@synod/client/internal/routines";
+import type { StateMachine } from "@synod/replica/internal";
+import { encodeRetain } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import type { Exhibit } from "../exhibit.ts";
 import { multiWith } from "../parts/multi.ts";

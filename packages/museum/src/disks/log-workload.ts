@@ -2,7 +2,7 @@
  * Clients that write values of several disk pages. So a power failure can tear records in the middle, and segments are
  * soon full.
  */
-import { encodePut, readOk } from "@synod/machines";
+import { encodePut, readOk } from "@synod/store";
 import { keyValueWorkload, type Workload } from "@synod/world/internal";
 
 const valueBytes = 2000;

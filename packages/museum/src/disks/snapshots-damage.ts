@@ -1,12 +1,13 @@
 /**
  * Bugs in the handling of a damaged snapshot.
  */
-import { newKeyValueMachine, Replica } from "@synod/machines";
+import { Replica } from "@synod/replica";
 import { FileSnapshots, type FileLayer, type OpenFile, type SnapshotStore } from "@synod/storage";
+import { newKeyValueMachine } from "@synod/store";
 import { crc32c } from "@synod/wire";
 import type { Exhibit } from "../exhibit.ts";
-import { bytesOf, filesMended, openFilesWith } from "./log-files.ts";
 import { multiWith } from "../parts/multi.ts";
+import { bytesOf, filesMended, openFilesWith } from "./log-files.ts";
 import { changed, joined } from "./snapshots-bytes.ts";
 
 const damagedSnapshotTakenForNone: Exhibit = {

@@ -3,12 +3,12 @@
  */
 import { Replication } from "@synod/driver";
 import { unchanged } from "@synod/protocol/internal";
-import { Replica, type StateMachine } from "@synod/machines";
+import { Replica, type StateMachine } from "@synod/replica";
 import { FileSnapshots, type SnapshotStore } from "@synod/storage";
 import type { MultiReplicationOptions } from "@synod/world/internal/protocols";
 import type { Exhibit } from "../exhibit.ts";
-import { filesWith } from "./log-files.ts";
 import { multiWith } from "../parts/multi.ts";
+import { filesWith } from "./log-files.ts";
 import { changed, joined } from "./snapshots-bytes.ts";
 
 const logRemovedBeforeSnapshot: Exhibit = {

@@ -1,8 +1,8 @@
 /**
  * Exhibits: an executor runs ahead of the log, and what it has done counts too early, or on another state.
  */
-import { Dispatcher, type ExecutorLink } from "@synod/driver/internal";
-import { journalKind, StoreWithMachines } from "@synod/machines/internal";
+import { Dispatcher, type ExecutorLink, journalKind } from "@synod/executor/internal";
+import { StoreWithMachines } from "@synod/node-state/internal";
 import { ByteReader, type ByteWriter } from "@synod/wire";
 import { newHostedProtocol } from "@synod/world/internal/protocols";
 import type { Exhibit } from "../exhibit.ts";

@@ -8,8 +8,9 @@ import { keyValueModule, roleFolder, type ClusterFolder, type Plan } from "@syno
 import { ConfigurationError } from "@synod/cluster";
 import { storeModuleOf } from "@synod/cluster/internal";
 import { withMemberships } from "@synod/driver/internal";
-import { SnapshotMismatch, withoutMachines, withoutSessions } from "@synod/machines/internal";
+import { withoutMachines, withoutSessions } from "@synod/node-state/internal";
 import { unchanged, type NodeRole } from "@synod/protocol/internal";
+import { SnapshotMismatch } from "@synod/replica/internal";
 import { FileLog, FileSnapshots, nodeFiles, SnapshotFile, StorageError } from "@synod/storage/internal";
 import { ByteWriter, DecodeError, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";

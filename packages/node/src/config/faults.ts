@@ -1,10 +1,10 @@
 /** Checks all settings against a schema. Reports each fault with its place, the expected value and the actual one. */
+import { nearest } from "@synod/calls/internal";
 import { ConfigurationError } from "@synod/cluster/internal/errors";
 import * as Effect from "effect/Effect";
 import * as Result from "effect/Result";
 import * as Schema from "effect/Schema";
 import * as SchemaIssue from "effect/SchemaIssue";
-import { nearest } from "@synod/client/internal";
 import type { Path, Setting, SettingMap, Settings } from "./settings.ts";
 
 /** A fault of one setting, as a sentence. */

@@ -1,8 +1,8 @@
 /** The protocols that nodes on separate machines can run. The others run only within one process. */
 import { protocols, type Plan } from "@synod/actors/internal";
+import { nearest } from "@synod/calls/internal";
 import { checkOptions, type ConfigurationError } from "@synod/cluster/internal";
 import * as Effect from "effect/Effect";
-import { nearest } from "@synod/client/internal";
 
 /** Explains why nodes cannot run a protocol, and names those that they can; undefined when they can run it. */
 export const refusalOfProtocol = Effect.fnUntraced(function* (name: string) {

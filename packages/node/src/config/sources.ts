@@ -1,10 +1,10 @@
 /**
  * Reads settings from a file, the environment and flags. A flag replaces a variable, and a variable replaces the file.
  */
+import { nearest } from "@synod/calls/internal";
 import { errorCode, errorMessage } from "@synod/storage/internal";
 import { lstatSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { nearest } from "@synod/client/internal";
 import { Settings, SettingsFile, variableName, type Variable } from "./settings.ts";
 import { clientVariables, nodeVariables } from "./variables.ts";
 

@@ -4,7 +4,7 @@ import { recordOf, type RecordClient } from "@synod/client/internal";
 import { membersOf } from "@synod/client/internal/prompt";
 import type { Membership, MemberView, SeenMember } from "@synod/etcd";
 import { etcdError } from "@synod/etcd/internal";
-import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
+import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/node-state/internal";
 import type { PeerOfNode } from "../peers/peer-state.ts";
 import { recently } from "./seen-nodes.ts";
 

@@ -1,9 +1,10 @@
 /** Lists the nodes of a cluster for clients of etcd. Each node reports the address at which it serves these clients. */
-import type { ClusterStatus, QueryOptions, RemoteCluster } from "@synod/client";
+import type { QueryOptions } from "@synod/calls/internal";
+import type { ClusterStatus, RemoteCluster } from "@synod/client";
 import { clusterStatusOf, witnessesOf, recordOf } from "@synod/client/internal";
 import { expectedMembers } from "@synod/client/internal/prompt";
 import type { SeenMember } from "@synod/etcd";
-import { peerNames } from "@synod/machines/internal";
+import { peerNames } from "@synod/node-state/internal";
 import { performance } from "node:perf_hooks";
 import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timers";
 import { setImmediate } from "node:timers/promises";

@@ -3,7 +3,7 @@
  * in a cluster that was restored to an earlier time.
  */
 import { ConfigurationError } from "@synod/cluster";
-import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
+import { readRevokedKeys, type RevokedKey } from "@synod/node-state/internal";
 import { isThere } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 /** Answers the questions of `synod certificate`. The consensus thread does so itself, because it has the connections. */
-import type { RevokedKey } from "@synod/machines/internal";
+import type { RevokedKey } from "@synod/node-state/internal";
 import type { Endpoint } from "@synod/transports";
 import { certificatesIn, keyIdOf } from "@synod/transports/internal/network";
 import type { NetworkTransport } from "@synod/transports/network";

@@ -1,7 +1,9 @@
 /** Decides which messages a client may send to a node. */
-import { hasLeaderCommand, hasRecordCommand, hasRemoval, isOfClient, isRead } from "@synod/machines/internal";
-import { needsAdministration, storeMachine } from "@synod/store/internal";
+import { hasRemoval } from "@synod/machines/internal";
+import { hasLeaderCommand, hasRecordCommand } from "@synod/node-state/internal";
 import { isCommand } from "@synod/protocol/internal";
+import { isOfClient, isRead } from "@synod/replica/internal";
+import { needsAdministration, storeMachine } from "@synod/store/internal";
 import { permissions, type Permission } from "@synod/transports/internal/network";
 
 /** The permission that a client needs for each kind of message. Clients must not send other kinds. */

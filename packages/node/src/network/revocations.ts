@@ -2,12 +2,12 @@
  * The revoked keys that a node refuses. The list only grows, so nodes need not agree on an order: each keeps all keys that it hears
  * of in its data folder, and tells the others. That works without a majority, on a witness, and with every protocol.
  */
-import { maxRevokedKeys, readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
+import { mayPass } from "@synod/actors/internal";
+import { maxRevokedKeys, readRevokedKeys, type RevokedKey } from "@synod/node-state/internal";
 import { roleOf } from "@synod/protocol";
 import { errorMessage } from "@synod/storage/internal";
 import type { Endpoint } from "@synod/transports";
 import type { NetworkTransport } from "@synod/transports/network";
-import { mayPass } from "@synod/actors/internal";
 import { readRevokedFile, revokedFile, writeRevokedFile } from "./revoked-file.ts";
 
 export interface RevocationsOptions {

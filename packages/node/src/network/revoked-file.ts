@@ -1,5 +1,5 @@
 /** The file in a node's data folder with the keys that it refuses. */
-import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
+import { readRevokedKeys, type RevokedKey } from "@synod/node-state/internal";
 import { readIfThere, writeWholeFile } from "@synod/storage/internal";
 import { join } from "node:path";
 

@@ -5,7 +5,7 @@
  */
 import type { RemoteCluster } from "@synod/client";
 import { recordOf } from "@synod/client/internal";
-import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/machines/internal";
+import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/node-state/internal";
 import { maxAcceptors, type Founder } from "@synod/protocol/internal";
 import { readPlace, showPlace, type Place } from "@synod/transports/internal/network";
 import type { PeerFolder } from "./peer-folder.ts";

@@ -1,7 +1,7 @@
 /** A peer inside a service, together with a client of its cluster. */
 import { runPromise } from "@synod/actors/internal";
+import { requireKnown, type Known } from "@synod/calls/internal";
 import { connect, type RemoteCluster } from "@synod/client";
-import { requireKnown, type Known } from "@synod/client/internal";
 import { ConfigurationError, type ClusterOptions } from "@synod/cluster";
 import { checkOptions } from "@synod/cluster/internal/parts";
 import { inProgramOnly } from "@synod/machines/internal";

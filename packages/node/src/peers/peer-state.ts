@@ -1,5 +1,5 @@
 /** Reads the state of a peer from a file or from the network, where it may be anything. */
-import type { OfCluster } from "@synod/machines/internal";
+import type { OfCluster } from "@synod/node-state/internal";
 import type { Founder, Majority, NodeView, PeerRecord, PeerState } from "@synod/protocol/internal";
 import { createHash } from "node:crypto";
 

@@ -1,10 +1,11 @@
 /** Runs a peer: asks the other peers, lets `PeerRole` decide, and carries out its step, round after round. */
 import type { NoticeEvent } from "@synod/actors/internal";
-import { ConfigurationError } from "@synod/cluster";
-import { recordOf } from "@synod/client/internal";
-import { inProgramOnly, peerNames, type AnnouncedMember } from "@synod/machines/internal";
-import { PeerRole, startOf, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
+import { recordOf } from "@synod/client/internal";
+import { ConfigurationError } from "@synod/cluster";
+import { inProgramOnly } from "@synod/machines/internal";
+import { peerNames, type AnnouncedMember } from "@synod/node-state/internal";
+import { PeerRole, startOf, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import { errorMessage, isThere, StorageError } from "@synod/storage/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
 import { randomUUID } from "node:crypto";

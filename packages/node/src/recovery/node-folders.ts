@@ -1,14 +1,14 @@
 /** Finds the folders of nodes in a data folder, and reads what they say about their cluster. */
 import { mayPass } from "@synod/actors/internal";
 import { attempt, readMarker, type Marker } from "@synod/cluster/internal";
-import { readRevokedKeys, type RevokedKey } from "@synod/machines/internal";
+import { readRevokedKeys, type RevokedKey } from "@synod/node-state/internal";
 import { ChangingFile, isThere, nodeFiles, readIfThere } from "@synod/storage/internal";
 import { readPlace } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
-import { readJson } from "../peers/peer-state.ts";
 import { readGeneration } from "../network/generation.ts";
 import { revokedFile } from "../network/revoked-file.ts";
+import { readJson } from "../peers/peer-state.ts";
 
 export interface NodeFolder {
   readonly path: string;

@@ -1,7 +1,7 @@
 /** The data folders in which a recovered or restored cluster begins. */
 import { mayPass } from "@synod/actors/internal";
 import { ConfigurationError } from "@synod/cluster";
-import type { RevokedKey } from "@synod/machines/internal";
+import type { RevokedKey } from "@synod/node-state/internal";
 import { isFormer, type Membership } from "@synod/protocol/internal";
 import { isThere, nodeFiles } from "@synod/storage/internal";
 import type { TlsKeys } from "@synod/transports/network";

@@ -3,7 +3,7 @@
  * was edited under the same version, it makes a state that the cluster never had. A difference is only a warning, because a machine
  * that is not deterministic must still be recoverable.
  */
-import { headersOf, type Replica } from "@synod/machines/internal";
+import { headersOf, type Replica } from "@synod/replica/internal";
 import { crc32c } from "@synod/wire";
 
 export interface LoggedValue {

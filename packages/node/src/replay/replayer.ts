@@ -5,9 +5,10 @@
 import { importEarlierCode, importMachine, keyValueModule, reportRejectionsOf } from "@synod/actors/internal";
 import type { MachineModule } from "@synod/actors/internal";
 import { splitMemberships } from "@synod/driver/internal";
-import { Replica, StoreWithMachines } from "@synod/machines/internal";
-import type { KeyValueMachine, MachineError, StateMachine } from "@synod/machines/internal";
+import { StoreWithMachines } from "@synod/node-state/internal";
 import { isMembershipValue, noOp } from "@synod/protocol/internal";
+import { Replica, type MachineError, type StateMachine } from "@synod/replica/internal";
+import type { KeyValueMachine } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { compare, type Comparison, type Recorded } from "./recorded-digests.ts";
 

@@ -9,8 +9,9 @@
  */
 import type { NoticeEvent, RoleRecovery, ThreadReport } from "@synod/actors";
 import type { Facts, ThreadSettings, WorkerControl, WorkerMessage, WorkerSettings } from "@synod/actors/internal";
-import type { BackupRecord, BackupReport, LogRecords, RevokedKey } from "@synod/machines/internal";
+import type { BackupRecord, BackupReport, RevokedKey } from "@synod/node-state/internal";
 import type { NodeRole, RoleStatus } from "@synod/protocol";
+import type { LogRecords } from "@synod/replica/internal";
 import type { PathEnd } from "@synod/transports/message-port";
 import type { TlsKeys } from "@synod/transports/network";
 import type { MessagePort } from "node:worker_threads";

@@ -1,6 +1,6 @@
 /** The replica of a node, for readers in its thread. */
 import type { ReplicationOptions } from "@synod/driver";
-import { ReplicaUnavailable } from "@synod/machines/internal";
+import { ReplicaUnavailable } from "@synod/replica/internal";
 
 type Pushes = NonNullable<ReplicationOptions<unknown, unknown>["pushes"]>;
 

@@ -1,11 +1,12 @@
 /** The script of a node's state thread: the learner with its replica, and the server for clients of etcd. */
 import { callsToParent, loadProtocol, MemberFacts, NodeStarts, obeyParent, RunningRoles } from "@synod/actors/internal";
 import { AppliedValues } from "@synod/driver/internal";
-import { LogTail, type RevokedKey } from "@synod/machines/internal";
+import type { RevokedKey } from "@synod/node-state/internal";
+import { LogTail } from "@synod/replica/internal";
 import { StorageError } from "@synod/storage";
 import { migrate } from "@synod/store/internal";
-import { MessagePortTransport } from "@synod/transports/message-port";
 import { endpointOfNode } from "@synod/transports/internal/network";
+import { MessagePortTransport } from "@synod/transports/message-port";
 import Comlink from "comlink";
 import { workerData } from "node:worker_threads";
 import { Agreement } from "../network/agreement.ts";

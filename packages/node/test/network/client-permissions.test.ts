@@ -1,19 +1,8 @@
-import {
-  encodeCheck,
-  encodeCommand,
-  encodePut,
-  encodeRead,
-  encodeRecordCommand,
-  encodeRemoval,
-  peerNames,
-  QueryWriter,
-  RequestWriter,
-  revisionTimes,
-  revokedKeys,
-  writeTime,
-} from "@synod/machines/internal";
+import { encodeCommand, encodeRemoval } from "@synod/machines/internal";
+import { encodeRecordCommand, peerNames, revisionTimes, revokedKeys, writeTime } from "@synod/node-state/internal";
 import { addressOf } from "@synod/protocol";
-import { encodeAccounts, encodeSetQuota, encodeStatus, storeMachine } from "@synod/store/internal";
+import { encodeCheck, encodeRead, QueryWriter, RequestWriter } from "@synod/replica/internal";
+import { encodePut, encodeAccounts, encodeSetQuota, encodeStatus, storeMachine } from "@synod/store/internal";
 import { permissions } from "@synod/transports/internal/network";
 import type { ByteWriter } from "@synod/wire";
 import { generateKeyPairSync, X509Certificate } from "node:crypto";

@@ -1,10 +1,10 @@
 import { NodeClock, NodeStarts } from "@synod/actors/internal";
 import { AppliedValues } from "@synod/driver/internal";
-import { encodeClose } from "@synod/machines";
 import { addressOf, clientOfNode, everyReplica, leaderAccess } from "@synod/protocol/internal";
+import { encodeClose } from "@synod/replica";
 import { clientsOfProcess, endpointOfNode, freePorts, NetworkTransport } from "@synod/transports/internal/network";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 /** The machine for the operation `command`. The executor's thread imports this module. */
-import { defineMachine } from "@synod/machines";
+import { defineMachine } from "@synod/machines/internal";
 
 interface Account {
   readonly owner: string;

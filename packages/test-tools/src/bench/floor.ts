@@ -5,12 +5,12 @@
  */
 import { routes, type Placement } from "@synod/actors/internal";
 import { addressOf, type Address } from "@synod/protocol";
-import { encodePut } from "@synod/machines";
+import { encodePut } from "@synod/store";
 import { ByteWriter } from "@synod/wire";
-import { once } from "node:events";
-import { MessageChannel, Worker, type MessagePort } from "node:worker_threads";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
+import { once } from "node:events";
+import { MessageChannel, Worker, type MessagePort } from "node:worker_threads";
 import type { Connect, Load } from "./measure.ts";
 
 /** The stages of the route that one thread runs, and the ports between them. */

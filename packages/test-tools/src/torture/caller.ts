@@ -1,5 +1,7 @@
 /** Sends one request at a time to the cluster, and records it in the history. */
-import { CommandRefused, LimitError, Overloaded, type KeyValueClient } from "@synod/client";
+import { CommandRefused, Overloaded } from "@synod/calls/internal";
+import type { KeyValueClient } from "@synod/client";
+import { LimitError } from "@synod/replica";
 import type { Asked, History, Part } from "./history.ts";
 import type { Tally } from "./tally.ts";
 

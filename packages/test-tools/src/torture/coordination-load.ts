@@ -1,14 +1,6 @@
 /** Clients that use a semaphore, a barrier and a registry. Each function rejects when a rule is broken. */
-import {
-  BarrierMissed,
-  Cancelled,
-  NoQuorum,
-  Overloaded,
-  SessionExpired,
-  Timeout,
-  type Held,
-  type KeyValueClient,
-} from "@synod/client";
+import { BarrierMissed, Cancelled, NoQuorum, Overloaded, SessionExpired, Timeout } from "@synod/calls/internal";
+import type { Held, KeyValueClient } from "@synod/client";
 import type { Randomness } from "@synod/world/internal";
 import type { LoadContext } from "./load.ts";
 import { until, wait } from "./until.ts";

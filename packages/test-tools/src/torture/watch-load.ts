@@ -2,7 +2,8 @@
  * Clients that watch some keys. One client writes increasing numbers to each key. So the test notices a watch that goes
  * back, or misses the last number.
  */
-import { ChangesMissed, type CallOptions, type KeyValueClient } from "@synod/client";
+import { ChangesMissed, type CallOptions } from "@synod/calls/internal";
+import type { KeyValueClient } from "@synod/client";
 import type { Randomness } from "@synod/world/internal";
 import { setTimeout as pause } from "node:timers/promises";
 import type { LoadContext } from "./load.ts";

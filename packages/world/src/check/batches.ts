@@ -3,7 +3,7 @@
  * begins the next epoch, and a part counts only if it is the next one of the present epoch (primary order: Junqueira, Reed and
  * Serafini, *Zab* 2011, §III). `journals.ts` of @synod/machines describes the layout.
  */
-import { journalKind } from "@synod/machines/internal";
+import { journalKind } from "@synod/executor/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
 

@@ -2,7 +2,7 @@
  * Checks the promises of a complete watch: it reports every change of its range once and in order, whichever replica
  * answers. Changes of one revision come together.
  */
-import type { KeyChange, KeyRange, RevisionChanges } from "@synod/machines/internal";
+import type { KeyChange, KeyRange, RevisionChanges } from "@synod/store/internal";
 import { byteString } from "@synod/wire/internal";
 import type { Report } from "../base/violation.ts";
 import { contains } from "./model/store-model.ts";

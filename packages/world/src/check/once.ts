@@ -5,7 +5,7 @@
  * request had.
  */
 import { limits, type Value } from "@synod/protocol";
-import { ReplyReader } from "@synod/machines";
+import { ReplyReader } from "@synod/replica";
 import { crc32c, DecodeError } from "@synod/wire";
 import type { Report } from "../base/violation.ts";
 import { SessionModel, type ExecutedBy, type RequestRun, type SlotEffect } from "./sessions.ts";

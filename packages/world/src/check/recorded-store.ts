@@ -2,7 +2,7 @@
  * Runs the chosen log through the model of the store. So the checkers know what the store must have contained at each
  * revision, which changes led there, which leases there are, and how each transaction must have ended.
  */
-import { newStore, type KeyChange, type KeyRange, type KeyRecord } from "@synod/machines/internal";
+import { newStore, type KeyChange, type KeyRange, type KeyRecord } from "@synod/store/internal";
 import { ByteReader, byteString } from "@synod/wire/internal";
 import type { Report } from "../base/violation.ts";
 import { LeaseChecker } from "./leases.ts";

@@ -1,5 +1,5 @@
 /** Describes records and the replies to transactions as texts, which are the same for the store and for its model if they agree. */
-import type { KeyRecord } from "@synod/machines";
+import type { KeyRecord } from "@synod/store";
 import type { PagedReply } from "@synod/store/internal";
 import { byteString } from "@synod/wire/internal";
 import type { Reply, Version } from "./model/store-model.ts";

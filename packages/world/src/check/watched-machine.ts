@@ -1,6 +1,6 @@
 /** Wraps a state machine, and reports the applied commands and their answers to the checkers. */
-import { RefusalError, type Recent, type StateMachine } from "@synod/machines";
-import { isExhaustion, unnamedWrites, unnamedWritesOf, type RanRequest } from "@synod/machines/internal";
+import { RefusalError, type Recent, type StateMachine } from "@synod/replica";
+import { isExhaustion, unnamedWrites, unnamedWritesOf, type RanRequest } from "@synod/replica/internal";
 import { StorageError } from "@synod/storage";
 import { ByteReader, byteString, crc32c, DecodeError, type ByteWriter } from "@synod/wire/internal";
 import type { Report } from "../base/violation.ts";

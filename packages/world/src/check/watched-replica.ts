@@ -2,7 +2,7 @@
  * Observes a replica, and reports what it applies, the snapshots from which it is restored, and the snapshots that it
  * writes.
  */
-import type { Replica } from "@synod/machines";
+import type { Replica } from "@synod/replica";
 import { crc32c } from "@synod/wire";
 
 export interface ReplicaWatch {

@@ -1,6 +1,5 @@
 /** A client that puts keys with a time to live, and checks that each ends neither before its deadline nor long after it. */
-import { CommandRefused, SessionExpired } from "@synod/client";
-import { answerTo, pause, run, type Routine } from "@synod/client/internal/routines";
+import { CommandRefused, SessionExpired, answerTo, pause, run, type Routine } from "@synod/calls/internal";
 import { encodeGet, encodePagedTransaction, readPagedReply, readValue } from "@synod/store/internal";
 import type { Report } from "../base/violation.ts";
 import { ProcessCaller } from "../protocols/stores/process-caller.ts";

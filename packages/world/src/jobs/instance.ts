@@ -2,8 +2,9 @@
  * An instance of a service, with the real worker and the real schedule. Its handlers take time and may fail. Its process may pause,
  * close gracefully or end without a message, and then another one begins.
  */
-import { both, command, run, ScheduleLoop, WorkerLoop, type Routine } from "@synod/client/internal/routines";
-import { schedules, type TakenJob } from "@synod/machines/internal";
+import { both, command, run, type Routine } from "@synod/calls/internal";
+import { schedules, type TakenJob } from "@synod/jobs/internal";
+import { ScheduleLoop, WorkerLoop } from "@synod/jobs/internal/worker";
 import { JobCaller, queueName, type JobCallerOptions } from "./job-caller.ts";
 import type { Handling } from "./queue-checker.ts";
 import type { ScheduleChecker } from "./schedule-checker.ts";

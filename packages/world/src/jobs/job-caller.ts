@@ -1,6 +1,6 @@
 /** What producers and instances of a service have in common: they reach the cluster as the real client does. */
+import type { Link } from "@synod/calls/internal";
 import type { Session } from "@synod/client";
-import type { Link } from "@synod/client/internal/routines";
 import { ProcessCaller, type ProcessCallerOptions } from "../protocols/stores/process-caller.ts";
 import type { QueueChecker } from "./queue-checker.ts";
 

@@ -1,10 +1,11 @@
 /** Runs of Multi-Paxos whose clients use what needs the time in the log: a queue, a schedule, and keys with a deadline. */
-import { newStore, type MachineDefinition } from "@synod/machines/internal";
+import type { MachineDefinition } from "@synod/machines/internal";
+import { newStore } from "@synod/store/internal";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
 import { Aborts } from "../machines/aborts.ts";
-import { Model } from "../machines/model.ts";
 import { Executions } from "../machines/executions.ts";
 import { hostingCast, type HostingCast, type HostingParts } from "../machines/hosting.ts";
+import { Model } from "../machines/model.ts";
 import type { Setting } from "../protocol.ts";
 import { accessOf } from "../protocols/multi/multi.ts";
 import { DeadlineCaller } from "./deadline-caller.ts";

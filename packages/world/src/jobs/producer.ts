@@ -1,6 +1,6 @@
 /** A client that adds jobs, some with delays and some with the ids of others. At the end, it waits until the queue is empty. */
-import { command, run, until, type Routine } from "@synod/client/internal/routines";
-import { jobLimits, queues } from "@synod/machines/internal";
+import { command, run, until, type Routine } from "@synod/calls/internal";
+import { jobLimits, queues } from "@synod/jobs/internal";
 import { JobCaller, queueName as queue, type JobCallerOptions } from "./job-caller.ts";
 import type { Addition } from "./queue-checker.ts";
 

@@ -1,5 +1,5 @@
 /** Ends executors during their turns, as a call does that takes too long or too much memory. */
-import { stepKind, type Abort, type Step } from "@synod/machines/internal";
+import { stepKind, type Abort, type Step } from "@synod/executor/internal";
 import type { Caller, Setting } from "../protocol.ts";
 import type { CodeRun } from "./simulated-executor.ts";
 

@@ -2,7 +2,7 @@
  * The machines of ordinary seeds. They use all that a command may: timers, other machines, jobs, shared objects, errors after
  * writes, and a clock and random numbers from outside. The state stays small, because the model copies it for each command.
  */
-import { defineMachine, type CommandContext, type MachineDefinition } from "@synod/machines";
+import { defineMachine, type CommandContext, type MachineDefinition } from "@synod/machines/internal";
 import type { NextCall } from "./calls.ts";
 
 interface Account {

@@ -1,8 +1,7 @@
 /** The calls that simulated clients make of a defined machine, and the check that their answers are linearizable. */
-import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "@synod/client/internal";
 import type { HistoryEvent } from "@synod/linearizability";
 import { encodeCommand, encodeQuery, readOutcome } from "@synod/machines/internal";
-import type { MachineDefinition } from "@synod/machines/internal";
+import type { AnswerOf, InputOf, NamesOf, SchemaOf, MachineDefinition } from "@synod/machines/internal";
 import { ByteWriter } from "@synod/wire";
 import type { Randomness } from "../base/randomness.ts";
 import type { Report } from "../base/violation.ts";

@@ -1,6 +1,5 @@
 /** Lets a leader lose its place in the middle of its executor's turn. Usual turns are too short for an election. */
-import type { DispatcherOptions, ExecutorLink } from "@synod/driver/internal";
-import type { TurnResult } from "@synod/machines/internal";
+import type { DispatcherOptions, ExecutorLink, TurnResult } from "@synod/executor/internal";
 import { microsecondsPerMillisecond as ms } from "../base/clock.ts";
 import type { Fault } from "../faults/fault.ts";
 import type { Setting } from "../protocol.ts";

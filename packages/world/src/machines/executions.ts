@@ -2,16 +2,8 @@
  * Finds out which runs of users' code the log has chosen, and in which order. A state of the machines has the number of the batches
  * that lead to it. It checks that an epoch has one executor, and that no answer leaves before its state is chosen.
  */
-import {
-  commandStep,
-  endOfList,
-  readCount,
-  readReply,
-  ReplyReader,
-  type Item,
-  type Roots,
-  type Step,
-} from "@synod/machines/internal";
+import { commandStep, endOfList, readReply, type Item, type Roots, type Step } from "@synod/executor/internal";
+import { readCount, ReplyReader } from "@synod/replica/internal";
 import { ByteReader, crc32c } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";

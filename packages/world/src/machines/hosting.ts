@@ -2,15 +2,18 @@
  * Multi-Paxos as real nodes host it: with an executor and its dispatcher beside each replica, the leader's time in the log, the facts
  * with which members greet each other, and the comparison of replicas.
  */
+import { Session } from "@synod/client";
+import { Replication } from "@synod/driver/internal";
+import { codeFacts, Dispatcher, type DispatcherOptions } from "@synod/executor/internal";
+import { isRequestForExecutor, type MachineDefinition } from "@synod/machines/internal";
+import { firstEntryOf, StoreWithMachines, timeEntryFor, type MachinesHost } from "@synod/node-state/internal";
 import { addressOf, nodeOf, roleOf, tickMilliseconds, type Address } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
-import { Session } from "@synod/client";
-import { codeFacts, Dispatcher, Replication, type DispatcherOptions } from "@synod/driver/internal";
-import { firstEntryOf, isRequestForExecutor, Replica, StoreWithMachines, timeEntryFor } from "@synod/machines/internal";
-import type { KeyValueMachine, MachineDefinition, MachineError, MachinesHost } from "@synod/machines/internal";
+import { Replica, type MachineError } from "@synod/replica/internal";
+import type { KeyValueMachine } from "@synod/store/internal";
 import type { Cast, Life, Setting } from "../protocol.ts";
-import { newMultiProtocol, type MultiParts } from "../protocols/multi/multi.ts";
 import type { MultiCheckers } from "../protocols/multi/checkers.ts";
+import { newMultiProtocol, type MultiParts } from "../protocols/multi/multi.ts";
 import type { Executions } from "./executions.ts";
 import { SimulatedExecutor, type SimulatedExecutorOptions } from "./simulated-executor.ts";
 import type { WallClocks } from "./wall-clocks.ts";

@@ -1,6 +1,8 @@
 /** The judge of a user's machine. It never runs a command again, because that may use anything outside the state. */
-import { messageOf, readCallName, readClock, readOutcome, readPlainData } from "@synod/machines/internal";
-import { RefusalError, stepKind, writePlainData, type MachineDefinition, type Roots } from "@synod/machines/internal";
+import { readClock, stepKind, type Roots } from "@synod/executor/internal";
+import { readCallName, readOutcome, type MachineDefinition } from "@synod/machines/internal";
+import { messageOf, RefusalError } from "@synod/replica/internal";
+import { readValue as readPlainData, writeExact as writePlainData } from "@synod/values/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";

@@ -1,5 +1,7 @@
 /** The data of machines as objects, from lists of items: batches, or the journals of a replica. */
-import { applyWrites, PartsReader, readItems, readPlainData, type Item, type Roots } from "@synod/machines/internal";
+import { readItems, type Item, type Roots } from "@synod/executor/internal";
+import { PartsReader } from "@synod/replica/internal";
+import { applyWrites, readValue as readPlainData } from "@synod/values/internal";
 import { ByteReader } from "@synod/wire";
 
 export function itemsOf(list: readonly Uint8Array[]): readonly Item[] {

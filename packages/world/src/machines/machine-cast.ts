@@ -1,7 +1,8 @@
 /** Runs of Multi-Paxos whose clients call machines and subscribe to them. In some, the nodes get new code one after the other. */
-import { Dispatcher } from "@synod/driver/internal";
-import { newStore, type MachineDefinition } from "@synod/machines";
-import type { KeyValueMachine } from "@synod/machines/internal";
+import { Dispatcher } from "@synod/executor/internal";
+import type { MachineDefinition } from "@synod/machines/internal";
+import { newStore } from "@synod/store";
+import type { KeyValueMachine } from "@synod/store/internal";
 import { restartsAfter } from "../faults/restarts.ts";
 import type { Setting } from "../protocol.ts";
 import { accessOf } from "../protocols/multi/multi.ts";

@@ -1,5 +1,6 @@
 /** One simulated run of a defined machine: its upgrade node by node, the leaps of time for its timers, and its checkers. */
-import { newStore, type MachineDefinition } from "@synod/machines";
+import type { MachineDefinition } from "@synod/machines/internal";
+import { newStore } from "@synod/store";
 import { Randomness } from "../base/randomness.ts";
 import type { Setting } from "../protocol.ts";
 import { newMultiProtocol } from "../protocols/multi/multi.ts";
@@ -8,11 +9,11 @@ import type { Run } from "../run/run.ts";
 import { simulationOf } from "../simulate.ts";
 import { checkedWorkload } from "../workloads/workload.ts";
 import { checkOrder, machineWorkload, type NextCall } from "./calls.ts";
+import { awaitingTimers, upgradeOf } from "./course.ts";
 import { Executions } from "./executions.ts";
 import { withGlobals } from "./globals.ts";
 import { hostingCast, type HostingCast } from "./hosting.ts";
 import { copyOf, Invariant, type InvariantOptions } from "./invariant.ts";
-import { awaitingTimers, upgradeOf } from "./course.ts";
 import { WallClocks } from "./wall-clocks.ts";
 
 export interface MachineRun<Machine extends MachineDefinition> {

@@ -2,17 +2,11 @@
  * Judges executors by a model that runs the same calls on plain objects, in the order in which they were chosen. It takes the time
  * and the random numbers of each call from the run that was chosen. Answers, timers and the journals must equal its own.
  */
-import {
-  messageOf,
-  readCallName,
-  readOutcome,
-  readPlainData,
-  readyQuery,
-  stepKind,
-  utf8,
-} from "@synod/machines/internal";
-import { QuotaExceeded } from "@synod/machines";
-import { writePlainData, type CallName, type MachineDefinition } from "@synod/machines/internal";
+import { stepKind } from "@synod/executor/internal";
+import { readCallName, readOutcome, readyQuery, QuotaExceeded } from "@synod/machines/internal";
+import type { CallName, MachineDefinition } from "@synod/machines/internal";
+import { messageOf, utf8 } from "@synod/replica/internal";
+import { readValue as readPlainData, writeExact as writePlainData } from "@synod/values/internal";
 import { ByteReader, ByteWriter, crc32c } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";

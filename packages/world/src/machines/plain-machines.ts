@@ -1,12 +1,7 @@
 /** Machines on plain objects, without drafts, records or journals. A command changes copies, which replace the originals if it returns. */
-import {
-  newJob,
-  queues,
-  type CommandContext,
-  type MachineDefinition,
-  type NewJobOptions,
-} from "@synod/machines/internal";
-import type { Roots } from "@synod/machines/internal";
+import type { Roots } from "@synod/executor/internal";
+import { newJob, queues } from "@synod/jobs/internal";
+import type { CommandContext, MachineDefinition, NewJobOptions } from "@synod/machines/internal";
 
 export interface PlainMachine {
   readonly code: MachineDefinition;

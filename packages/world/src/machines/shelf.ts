@@ -2,7 +2,7 @@
  * The machines of runs whose quota is often full, and the checker of that quota. Texts make up most of their size, so the checker
  * needs no estimate of memory.
  */
-import { defineMachine, type CommandContext } from "@synod/machines";
+import { defineMachine, type CommandContext } from "@synod/machines/internal";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";
 import type { NextCall } from "./calls.ts";

@@ -1,8 +1,10 @@
 /** The real executor of a node, in the simulator's thread. Its turns take time, it may end during one, and it tells what it has run. */
-import type { ExecutorLink } from "@synod/driver/internal";
-import { builtInMachines, Executor, stepKind, utf8 } from "@synod/machines/internal";
-import type { Abort, CommandContext, MachineDefinition, Need, Step, Turn, TurnResult } from "@synod/machines/internal";
+import { Executor, stepKind } from "@synod/executor/internal";
+import type { ExecutorLink, Abort, Step, Turn, TurnResult } from "@synod/executor/internal";
+import type { CommandContext, MachineDefinition, Need } from "@synod/machines/internal";
+import { utf8 } from "@synod/replica/internal";
 import { crc32c } from "@synod/wire";
+import { builtInMachines } from "@synod/workflows/internal";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
 import type { Randomness } from "../base/randomness.ts";
 import { withGlobals } from "./globals.ts";

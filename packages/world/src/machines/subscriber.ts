@@ -1,6 +1,5 @@
 /** A client that subscribes to a query of a machine, with the long polls of the real client. Its answers must never go back. */
-import { CommandRefused, SessionExpired } from "@synod/client";
-import { answerTo, pause, run, type Routine } from "@synod/client/internal/routines";
+import { CommandRefused, SessionExpired, answerTo, pause, run, type Routine } from "@synod/calls/internal";
 import { encodeQuery, nothingKnown, readOutcome, type MachineCall } from "@synod/machines/internal";
 import { ByteWriter, type ByteReader } from "@synod/wire";
 import type { Setting } from "../protocol.ts";

@@ -1,10 +1,10 @@
 /** `testMachine`: tests a defined machine under the simulator's faults, with one call in any test runner. */
-import type { MachineDefinition } from "@synod/machines";
+import type { MachineDefinition } from "@synod/machines/internal";
 import type { Run } from "../run/run.ts";
 import { WorkloadError } from "../workloads/workload.ts";
 import type { NextCall } from "./calls.ts";
-import { runMachine } from "./machine-run.ts";
 import type { Execution } from "./invariant.ts";
+import { runMachine } from "./machine-run.ts";
 
 export interface MachineTest<Machine extends MachineDefinition> {
   /** Returns the next call of a simulated client. `step` counts the calls of a run from 1. */

@@ -1,5 +1,5 @@
 /** What the log of a cluster has chosen, and what the checkers remember about its nodes. */
-import type { peerNames } from "@synod/machines/internal";
+import type { peerNames } from "@synod/node-state/internal";
 import type { NodeView } from "@synod/protocol/internal";
 
 export type Members = Omit<NodeView, "met">;

@@ -3,7 +3,7 @@
  * log chooses at once if a majority of its members runs and is reached, and otherwise not at all. Nothing here has a
  * clock. The simulator and the exploration decide in which order things happen.
  */
-import { peerNames } from "@synod/machines/internal";
+import { peerNames } from "@synod/node-state/internal";
 import { PeerRole, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";
 import type { Report } from "../base/violation.ts";
 import { checkFounding, checkNewDisk, checkRemoval, isProgressDue, unsettled } from "./checkers.ts";

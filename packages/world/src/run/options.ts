@@ -1,10 +1,10 @@
 /** Checks the options of a run before it begins. The error names the wrong option. */
 import { maxAcceptors, type Address } from "@synod/protocol/internal";
-import type { StateMachine } from "@synod/machines";
-import { resolveFaults } from "../faults/kinds.ts";
-import type { SimulatedProtocol } from "../protocol.ts";
+import type { StateMachine } from "@synod/replica";
 import type { Fault } from "../faults/fault.ts";
+import { resolveFaults } from "../faults/kinds.ts";
 import type { Lived } from "../nodes/process.ts";
+import type { SimulatedProtocol } from "../protocol.ts";
 import { checkedWorkload, needingOwnMachine, type Workload } from "../workloads/workload.ts";
 
 export interface RunOptions {

@@ -1,5 +1,5 @@
 /** The commands of one process of an instance. It can hold them back as a slow network would, and knows when any was slow. */
-import type { Link } from "@synod/client/internal/routines";
+import type { Link } from "@synod/calls/internal";
 
 type Session = Link["session"];
 

@@ -1,5 +1,5 @@
 /** The function of the simulated workflow, in each of its versions. */
-import type { Run, Workflow } from "@synod/client";
+import type { Run, Workflow } from "@synod/workflows/internal/worker";
 import type { Stamped, Version } from "./deploys.ts";
 import { ledger } from "./ledger.ts";
 import { answers, attempts, childPlan, stumblingChildPlan, workflowName } from "./plan.ts";

@@ -1,6 +1,7 @@
 /** A client that starts runs, signals them early or late, cancels some, retries those that fail, and waits for the end of each. */
-import { answerTo, both, command, pause, run, until, type Routine } from "@synod/client/internal/routines";
-import { decodeData, encodeValue, workflows, type RunName, type StepOutcome } from "@synod/machines/internal";
+import { answerTo, both, command, pause, run, until, type Routine } from "@synod/calls/internal";
+import { decodeData } from "@synod/jobs/internal";
+import { encodeValue, workflows, type RunName, type StepOutcome } from "@synod/workflows/internal";
 import { JobCaller } from "../jobs/job-caller.ts";
 import { ledger } from "./ledger.ts";
 import { drawPlan, drawSignals, workflowName as workflow } from "./plan.ts";

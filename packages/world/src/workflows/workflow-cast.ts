@@ -1,6 +1,7 @@
 /** Runs of Multi-Paxos whose clients define, start and await workflows. */
-import { WorkflowRunner } from "@synod/client/internal";
-import { newStore, type MachineDefinition } from "@synod/machines/internal";
+import type { MachineDefinition } from "@synod/machines/internal";
+import { newStore } from "@synod/store/internal";
+import { WorkflowRunner } from "@synod/workflows/internal/worker";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
 import { Aborts } from "../machines/aborts.ts";
 import { Executions } from "../machines/executions.ts";

@@ -2,10 +2,10 @@
  * An instance of a service, with the real runner of workflows. Its process may pause, report late, close or end without a message,
  * and the next one may have other code. After the faults, it is deployed with code that fits all runs.
  */
-import type { WorkflowRunner } from "@synod/client/internal";
-import { run } from "@synod/client/internal/routines";
-import { defaultKeepMs } from "@synod/machines/internal";
+import { run } from "@synod/calls/internal";
 import type { Address, ServiceMessage } from "@synod/protocol";
+import { defaultKeepMs } from "@synod/workflows/internal";
+import type { WorkflowRunner } from "@synod/workflows/internal/worker";
 import { JobCaller, type JobCallerOptions } from "../jobs/job-caller.ts";
 import { Connection } from "./connection.ts";
 import type { Deploys, Stamped } from "./deploys.ts";

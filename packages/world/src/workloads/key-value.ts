@@ -2,12 +2,20 @@
  * The commands for the key-value store. They use few keys, so that clients conflict, and write each value only once, so
  * that every answer shows which write it saw.
  */
-import { encodeAppend, encodeCas, encodeDelete, encodeGet, encodePut, readInteger, readOk } from "@synod/machines";
-import { readValue } from "@synod/machines";
-import type { ByteReader } from "@synod/wire";
 import { keyValueModel } from "@synod/linearizability";
-import type { Operation, Workload } from "./workload.ts";
+import {
+  encodeAppend,
+  encodeCas,
+  encodeDelete,
+  encodeGet,
+  encodePut,
+  readInteger,
+  readOk,
+  readValue,
+} from "@synod/store";
+import type { ByteReader } from "@synod/wire";
 import type { Randomness } from "../base/randomness.ts";
+import type { Operation, Workload } from "./workload.ts";
 
 const keys = ["a", "b", "c"];
 

@@ -1,10 +1,11 @@
 /**
  * Every acknowledged command survives and runs once: logs, replicas and clients that follow this rule or break it.
  */
-import { describe, expect, test } from "vitest";
 import { addressOf } from "@synod/protocol";
-import { encodeOpen, encodePut, newKeyValueMachine, Replica, RequestWriter } from "@synod/machines";
+import { encodeOpen, Replica, RequestWriter } from "@synod/replica";
+import { encodePut, newKeyValueMachine } from "@synod/store";
 import { ByteReader, ByteWriter } from "@synod/wire";
+import { describe, expect, test } from "vitest";
 import { AskedRequests } from "../../src/check/asked.ts";
 import { readEntries, showValue } from "../../src/check/entries.ts";
 import { OnceChecker } from "../../src/check/once.ts";

@@ -1,6 +1,6 @@
 /** A store with revisions, and clients and nodes that break its promises. */
-import { encodePut } from "@synod/machines";
-import { encodeBegin, encodeExpire, encodeGrant, encodeRenew, type KeyChange } from "@synod/machines/internal";
+import { encodePut } from "@synod/store";
+import { encodeBegin, encodeExpire, encodeGrant, encodeRenew, type KeyChange } from "@synod/store/internal";
 import { ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { Tally } from "../../src/base/tally.ts";

@@ -1,9 +1,10 @@
 /**
  * Replicas and snapshots must have equal states at the same slot, and apply all slots in order.
  */
-import { describe, expect, test } from "vitest";
 import { addressOf } from "@synod/protocol";
-import { encodeOpen, encodePut, newKeyValueMachine, Replica, RequestWriter, type StateMachine } from "@synod/machines";
+import { encodeOpen, Replica, RequestWriter, type StateMachine } from "@synod/replica";
+import { encodePut, newKeyValueMachine } from "@synod/store";
+import { describe, expect, test } from "vitest";
 import { DeliveryChecker } from "../../src/check/delivery.ts";
 import { ReplicasChecker } from "../../src/check/replicas.ts";
 import { SnapshotsChecker } from "../../src/check/snapshots.ts";

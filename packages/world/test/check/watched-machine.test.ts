@@ -1,5 +1,5 @@
-import { encodeBegin, newKeyValueMachine } from "@synod/machines/internal";
 import { StorageError } from "@synod/storage";
+import { encodeBegin, newKeyValueMachine } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { WatchedMachine } from "../../src/check/watched-machine.ts";

@@ -1,12 +1,13 @@
 /**
  * The checkers in whole runs. Each must find a part that breaks its rule within a few seeds.
  */
-import { describe, expect, test } from "vitest";
 import { unchanged } from "@synod/protocol/internal";
 import * as multi from "@synod/protocol/multi";
-import { newKeyValueMachine, type StateMachine } from "@synod/machines";
-import { FileSnapshots } from "@synod/storage";
+import type { StateMachine } from "@synod/replica";
 import { PatchedRole, rewrite } from "@synod/stage/internal";
+import { FileSnapshots } from "@synod/storage";
+import { newKeyValueMachine } from "@synod/store";
+import { describe, expect, test } from "vitest";
 import { newMultiProtocol, type MultiParts } from "../../src/protocols/multi/multi.ts";
 import type { RunOptions } from "../../src/run/options.ts";
 import { run } from "../../src/run/run.ts";

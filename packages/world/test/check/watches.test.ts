@@ -1,4 +1,4 @@
-import { encodeDelete, encodePut } from "@synod/machines";
+import { encodeDelete, encodePut } from "@synod/store";
 import { ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { WatchChecker } from "../../src/check/watches.ts";

@@ -2,8 +2,10 @@
  * Runs in which replicas compare their states, and the memory of some is damaged. The damage is a mark in the state that no
  * answer depends on. So the usual checkers of answers still hold, and a snapshot carries the mark to whoever copies it.
  */
-import { newStore, PartsReader, ReplyReader, StoreWithMachines } from "@synod/machines/internal";
+import { StoreWithMachines } from "@synod/node-state/internal";
 import { addressOf, nodeOf, roleOf, type RoleStatus } from "@synod/protocol";
+import { PartsReader, ReplyReader } from "@synod/replica/internal";
+import { newStore } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { simulationOf, type Report, type Run, type RunOptions, type Setting } from "../../src/index.ts";
 import { microsecondsPerSecond } from "../../src/internal.ts";

@@ -1,5 +1,4 @@
-import { Dispatcher, type ExecutorLink } from "@synod/driver/internal";
-import { stepKind, type Turn } from "@synod/machines/internal";
+import { Dispatcher, type ExecutorLink, stepKind, type Turn } from "@synod/executor/internal";
 import { expect, test } from "vitest";
 import type { HostingParts } from "../../src/machines/hosting.ts";
 import { machineCast } from "../../src/machines/machine-cast.ts";

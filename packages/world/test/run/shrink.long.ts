@@ -1,14 +1,7 @@
+import { jsonMachine } from "@synod/machines/internal";
 import { describe, expect, test } from "vitest";
-import {
-  jsonMachine,
-  jsonWorkload,
-  shrink,
-  simulate,
-  simulationOf,
-  type Fault,
-  type Run,
-  type RunOptions,
-} from "../../src/index.ts";
+import { jsonWorkload, shrink, simulate, simulationOf } from "../../src/index.ts";
+import type { Fault, Run, RunOptions } from "../../src/index.ts";
 import { Ending, watchMessages } from "../../src/internal.ts";
 import { newMultiProtocol } from "../../src/protocols/multi/multi.ts";
 

@@ -1,4 +1,4 @@
-import type { LogPoint } from "@synod/machines/internal";
+import type { LogPoint } from "@synod/replica/internal";
 
 /** A continuous backup cannot be read, written or restored. The message says why, and what to do. */
 export class BackupError extends Error {

@@ -1,7 +1,7 @@
 /** Finds the members at the end of a backup. A restore to an earlier time needs them too, because removed nodes are gone for good. */
 import { splitMemberships } from "@synod/driver/internal";
-import { recordsOf } from "@synod/machines/internal";
 import { majority, membershipOf, Memberships, type Membership } from "@synod/protocol/internal";
+import { recordsOf } from "@synod/replica/internal";
 import { DecodeError } from "@synod/wire";
 import type { Archive } from "./archive.ts";
 import { BadFile } from "./backup-error.ts";

@@ -1,5 +1,6 @@
 /** Appends to the log of the backup, while one node writes it. Other nodes may do so at the same time, and so may a copy of the cluster. */
-import type { BackupPlace, BackupRecord, LogRecords } from "@synod/machines/internal";
+import type { BackupPlace, BackupRecord } from "@synod/node-state/internal";
+import type { LogRecords } from "@synod/replica/internal";
 import { randomBytes } from "node:crypto";
 import { posix } from "node:path";
 import type { TailReport } from "../../threads/calls.ts";

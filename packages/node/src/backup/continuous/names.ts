@@ -9,7 +9,7 @@
  *     POINT is SLOT-TIME-rREVISION
  *     LINK is PARENT-ID: the random id of the file before, and its own
  */
-import type { LogPoint } from "@synod/machines/internal";
+import type { LogPoint } from "@synod/replica/internal";
 import { randomBytes } from "node:crypto";
 
 /** The state contains no write after the time and the revision, which may be a little later than the slot. */

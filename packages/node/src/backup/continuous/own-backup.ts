@@ -1,5 +1,5 @@
 /** Finds the cluster's backup in the target, and compares that backup with the cluster's record of it. */
-import type { BackupPlace, BackupRecord } from "@synod/machines/internal";
+import type { BackupPlace, BackupRecord } from "@synod/node-state/internal";
 import type { TailReport } from "../../threads/calls.ts";
 import type { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";

@@ -1,5 +1,5 @@
 /** Rebuilds a state from a backup in memory: restores a snapshot, and applies the log after it. It only reads the backup. */
-import { recordsOf, SnapshotMismatch, type LogPoint, type Replica } from "@synod/machines/internal";
+import { recordsOf, SnapshotMismatch, type LogPoint, type Replica } from "@synod/replica/internal";
 import { errorCode, errorMessage } from "@synod/storage/internal";
 import { storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { DecodeError } from "@synod/wire";

@@ -1,6 +1,6 @@
 /** Requests to an S3-compatible server. Only the given endpoint is ever contacted. */
 import type { S3, S3ClientConfig } from "@aws-sdk/client-s3";
-import { abortedBy } from "@synod/client/internal";
+import { abortedBy } from "@synod/calls/internal";
 import { errorCode, errorMessage } from "@synod/storage/internal";
 import http from "node:http";
 import https from "node:https";

@@ -1,5 +1,5 @@
 /** Copies a snapshot between a node and its backup, one part at a time. */
-import type { LogPoint } from "@synod/machines/internal";
+import type { LogPoint } from "@synod/replica/internal";
 import type { SnapshotFile } from "@synod/storage/internal";
 import * as Option from "effect/Option";
 import * as Schema from "effect/Schema";

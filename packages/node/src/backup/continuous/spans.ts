@@ -1,5 +1,5 @@
 /** Which states of a backup can be restored, according to the names of its files. */
-import type { LogPoint } from "@synod/machines/internal";
+import type { LogPoint } from "@synod/replica/internal";
 import type { Catalog } from "./archive.ts";
 import type { LogEntry } from "./names.ts";
 

@@ -2,7 +2,8 @@
  * How a backup relates to a node's log. A cluster with the same name may have written it: a clone of the server, or the cluster
  * itself before its folders were emptied or replaced by old copies.
  */
-import { headersOf, maxEpochs, recordsOf, type BackupRecord, type LogRecords } from "@synod/machines/internal";
+import { maxEpochs, type BackupRecord } from "@synod/node-state/internal";
+import { headersOf, recordsOf, type LogRecords } from "@synod/replica/internal";
 import { crc32c } from "@synod/wire";
 import type { TailReport } from "../../threads/calls.ts";
 

@@ -1,5 +1,5 @@
 /** Checks all files of a backup, restores it into memory, and compares the state with a digest that the replicas put into the log. */
-import type { LogPoint } from "@synod/machines/internal";
+import type { LogPoint } from "@synod/replica/internal";
 import { lastRecorded } from "../../replay/recorded-digests.ts";
 import type { Archive, Catalog } from "./archive.ts";
 import { BackupError, BadFile } from "./backup-error.ts";

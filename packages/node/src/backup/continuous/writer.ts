@@ -3,15 +3,16 @@
  * and the snapshots have a loop each, so the log stays current while a large snapshot is copied. The roles never wait for either.
  */
 import type { NoticeEvent } from "@synod/actors";
-import type { BackupRecord, BackupReport, LogRecords } from "@synod/machines/internal";
+import type { BackupRecord, BackupReport } from "@synod/node-state/internal";
+import type { LogRecords } from "@synod/replica/internal";
 import { errorMessage, openNewestSnapshot } from "@synod/storage/internal";
 import { once } from "node:events";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { BackupConfig } from "../../config/node-config.ts";
 import { pause } from "../../pause.ts";
-import type { BackupsOptions } from "../backups.ts";
 import type { TailReport } from "../../threads/calls.ts";
+import type { BackupsOptions } from "../backups.ts";
 import type { Archive } from "./archive.ts";
 import { CautiousClock } from "./cautious-clock.ts";
 import { headMs, LogWriter } from "./log-writer.ts";

@@ -1,6 +1,6 @@
 /** Metrics of machines, queues and workflows, from the executor of the node. */
 import type { MachineReport } from "@synod/actors/internal";
-import type { QueueSummary } from "@synod/machines/internal";
+import type { QueueSummary } from "@synod/jobs/internal";
 import { executorOf } from "../statuses.ts";
 import { only, type Metric } from "./metric.ts";
 

@@ -4,7 +4,8 @@
  */
 import { showAddress, type Address } from "@synod/protocol";
 import * as generalized from "@synod/protocol/internal/generalized";
-import { newInterference, newKeyValueMachine, Replica } from "@synod/machines/internal";
+import { newInterference, Replica } from "@synod/replica/internal";
+import { newKeyValueMachine } from "@synod/store/internal";
 import { Stage } from "../../stage.ts";
 import type { Outcome, Scenario, Trace } from "../../trace/trace.ts";
 import { acceptor, client, learner, proposer } from "./addresses.ts";

@@ -2,9 +2,9 @@
  * The commands of the clients in a Multi-Paxos scenario, and their description in words. Each command is a line of a
  * journal that every replica keeps.
  */
+import { jsonMachine, encodeJson, readJson } from "@synod/machines/internal";
 import type { Address } from "@synod/protocol";
-import { encodeOpen, jsonMachine, QueryWriter, ReplyReader, RequestWriter, type StateMachine } from "@synod/machines";
-import { encodeJson, readJson } from "@synod/machines/internal";
+import { encodeOpen, QueryWriter, ReplyReader, RequestWriter, type StateMachine } from "@synod/replica";
 import { ByteReader } from "@synod/wire";
 import { showBytes, type ShowBytes } from "../../trace/show.ts";
 

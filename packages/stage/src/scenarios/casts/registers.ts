@@ -3,8 +3,9 @@
  * registers, which are keys of the key-value store.
  */
 import type { Address } from "@synod/protocol";
-import { encodeGet, encodeOpen, encodePut, QueryWriter, readValue, ReplyReader, RequestWriter } from "@synod/machines";
-import { encodeRead } from "@synod/machines/internal";
+import { encodeOpen, QueryWriter, ReplyReader, RequestWriter } from "@synod/replica";
+import { encodeRead } from "@synod/replica/internal";
+import { encodeGet, encodePut, readValue } from "@synod/store";
 import { showBytes, type ShowBytes } from "../../trace/show.ts";
 
 /** Creates the messages of clients, with the node that must answer, and remembers their meaning. */

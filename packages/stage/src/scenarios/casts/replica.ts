@@ -1,10 +1,10 @@
 /**
  * A learner of a log on the stage, with its replica and snapshots, as in production.
  */
+import { Replication } from "@synod/driver";
 import type { Address, ReplicaDelivery, ReplicatedLearner, Response, RoleMachine } from "@synod/protocol";
 import type { ChosenDelivery, Memberships, SnapshotPart } from "@synod/protocol/internal";
-import { Replication } from "@synod/driver";
-import { Replica } from "@synod/machines";
+import { Replica } from "@synod/replica";
 import { MemorySnapshots, newMemorySnapshotArea } from "@synod/storage/memory";
 import type { Act, Cast } from "../../actor.ts";
 import { newJournal } from "./journal.ts";

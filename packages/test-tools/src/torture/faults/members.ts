@@ -1,5 +1,5 @@
 /** Faults that change the members, while other faults happen. */
-import { ChangeRefused, NoQuorum, Timeout } from "@synod/client";
+import { ChangeRefused, NoQuorum, Timeout } from "@synod/calls/internal";
 import type { Machine } from "../machine.ts";
 import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";

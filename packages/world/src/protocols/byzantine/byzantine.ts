@@ -2,23 +2,24 @@
  * Simulates Byzantine Paxos. Some nodes of a run lie, and nothing is expected of them. The others must agree, keep
  * their promises, and serve the clients.
  */
+import { Session, type SessionOptions } from "@synod/client";
+import { Replication, type Consumer, type ReplicationOptions } from "@synod/driver";
 import type { Access, Address, RoleMachine, Seals, ServiceMessage } from "@synod/protocol";
 import { noSuchRole } from "@synod/protocol/internal";
 import * as byzantine from "@synod/protocol/internal/byzantine";
-import { Session, type SessionOptions } from "@synod/client";
-import { Replication, type Consumer, type ReplicationOptions } from "@synod/driver";
-import { newKeyValueMachine, Replica } from "@synod/machines";
+import { Replica } from "@synod/replica";
 import { quickDigest } from "@synod/stage";
+import { newKeyValueMachine } from "@synod/store";
+import type { Randomness } from "../../base/randomness.ts";
 import { HonestChecker } from "../../check/honest.ts";
 import type { Cast, CallerSurroundings, Setting, SimulatedProtocol } from "../../protocol.ts";
-import type { Randomness } from "../../base/randomness.ts";
-import { byzantineTongue } from "./tongue.ts";
-import { ByzantineWatcher } from "./watcher.ts";
 import { drawLiars, Liars } from "../stores/liars.ts";
 import { drawLimits } from "../stores/limits.ts";
 import { ReplicaCheckers } from "../stores/replica-checkers.ts";
 import { drawPaceBySlots, Replicas } from "../stores/replicas.ts";
 import { storeCast } from "../stores/store-cast.ts";
+import { byzantineTongue } from "./tongue.ts";
+import { ByzantineWatcher } from "./watcher.ts";
 
 type ByzantineCast = Cast<byzantine.Message, byzantine.Entry, byzantine.Delivery>;
 export type ByzantineProtocol = SimulatedProtocol<byzantine.Message, byzantine.Entry, byzantine.Delivery>;

@@ -5,30 +5,30 @@
  * other, if each is removed or back before the next one fails, and a run cannot promise that. While mains are missing,
  * no rule may be broken. When all are back, all must become members again.
  */
-import { addressOf, noSuchRole, roleOf, timing, type Access, type Random } from "@synod/protocol/internal";
-import * as cheap from "@synod/protocol/cheap";
-import * as multi from "@synod/protocol/internal/multi";
 import { leavingConsumer, Replication } from "@synod/driver/internal";
-import { newStore } from "@synod/machines";
+import * as cheap from "@synod/protocol/cheap";
+import { addressOf, noSuchRole, roleOf, timing, type Access, type Random } from "@synod/protocol/internal";
+import * as multi from "@synod/protocol/internal/multi";
+import { newStore } from "@synod/store";
+import type { Randomness } from "../../base/randomness.ts";
 import { IdleAuxiliaries } from "../../check/idle-auxiliaries.ts";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
-import type { Randomness } from "../../base/randomness.ts";
 import { administration, nodesAfter } from "../multi/administration.ts";
 import { mostLater } from "../multi/administrator.ts";
-import { proposingDue } from "../multi/due.ts";
-import { NodeServers } from "../multi/node-clients.ts";
-import { CheapWatcher } from "./watcher.ts";
 import { MultiCheckers } from "../multi/checkers.ts";
+import { comparedAcceptor } from "../multi/compared-acceptor.ts";
+import { proposingDue } from "../multi/due.ts";
+import { accessOf, type MultiRole } from "../multi/multi.ts";
+import { NodeServers } from "../multi/node-clients.ts";
 import { faultPointsOf, situations } from "../multi/situations.ts";
 import { withTimeout } from "../multi/timeouts.ts";
-import { comparedAcceptor } from "../multi/compared-acceptor.ts";
 import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
-import { accessOf, type MultiRole } from "../multi/multi.ts";
 import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
 import { drawStaleReads, freshnessCheckers } from "../stores/stale-reads.ts";
 import { StatusCount } from "../stores/status-count.ts";
-import { realStoreParts } from "../stores/store-crowd.ts";
 import { storeCast } from "../stores/store-cast.ts";
+import { realStoreParts } from "../stores/store-crowd.ts";
+import { CheapWatcher } from "./watcher.ts";
 
 type CheapCast = Cast<multi.Message, multi.Entry, multi.Delivery>;
 export type CheapProtocol = SimulatedProtocol<multi.Message, multi.Entry, multi.Delivery>;

@@ -1,22 +1,22 @@
 /** Simulates atomic multicast: all members of a view send, and each has a replica of the state machine. */
+import { Replication } from "@synod/driver";
 import { addressOf, nodeOf, type RoleMachine } from "@synod/protocol";
 import * as derecho from "@synod/protocol/internal/derecho";
-import { Replication } from "@synod/driver";
-import { newKeyValueMachine } from "@synod/machines";
+import { newKeyValueMachine } from "@synod/store";
+import type { Randomness } from "../../base/randomness.ts";
 import { PlainMessagesChecker } from "../../check/plain-messages.ts";
 import { ViewsChecker } from "../../check/views.ts";
 import type { Cast, Life, Setting, SimulatedProtocol } from "../../protocol.ts";
-import type { Randomness } from "../../base/randomness.ts";
-import { beginWhereLost } from "./lost-log.ts";
-import { PlainCaller } from "./plain-caller.ts";
-import { WatchedMember } from "./watched-member.ts";
-import { DerechoWatcher } from "./watcher.ts";
 import { drawLeaderTimes } from "../stores/leader-times.ts";
 import { drawLimits } from "../stores/limits.ts";
 import { ReplicaCheckers } from "../stores/replica-checkers.ts";
 import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
 import { realLogParts } from "../stores/role-log.ts";
 import { storeCast } from "../stores/store-cast.ts";
+import { beginWhereLost } from "./lost-log.ts";
+import { PlainCaller } from "./plain-caller.ts";
+import { WatchedMember } from "./watched-member.ts";
+import { DerechoWatcher } from "./watcher.ts";
 
 export type DerechoProtocol = SimulatedProtocol<derecho.Message, derecho.Entry, derecho.Delivery>;
 export type DerechoRole = RoleMachine<derecho.Message, derecho.Entry, derecho.Delivery>;

@@ -2,24 +2,25 @@
  * Simulates Fast Byzantine Paxos. Some nodes of a run lie, and nothing is expected of them. The others must agree, keep
  * their promises, and serve the clients.
  */
+import { Replication } from "@synod/driver";
 import { noSuchRole, timing, type Access, type RoleMachine, type Seals } from "@synod/protocol/internal";
 import * as fastByzantine from "@synod/protocol/internal/fast-byzantine";
-import { Replication } from "@synod/driver";
-import { newKeyValueMachine, Replica } from "@synod/machines";
+import { Replica } from "@synod/replica";
 import { quickDigest } from "@synod/stage";
+import { newKeyValueMachine } from "@synod/store";
+import type { Randomness } from "../../base/randomness.ts";
 import { LearnedLogsChecker } from "../../check/learned-logs.ts";
 import { SlotVotesChecker } from "../../check/slot-votes.ts";
 import { requireEveryMemory } from "../../nodes/memory.ts";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
-import type { Randomness } from "../../base/randomness.ts";
-import { fastByzantineTongue } from "./tongue.ts";
-import { FastByzantineWatcher } from "./watcher.ts";
 import { drawLiars, Liars } from "../stores/liars.ts";
 import { drawLimits } from "../stores/limits.ts";
 import { ReplicaCheckers } from "../stores/replica-checkers.ts";
 import { drawPaceBySlots, Replicas } from "../stores/replicas.ts";
 import { realLogParts } from "../stores/role-log.ts";
 import { storeCast } from "../stores/store-cast.ts";
+import { fastByzantineTongue } from "./tongue.ts";
+import { FastByzantineWatcher } from "./watcher.ts";
 
 type FastByzantineCast = Cast<fastByzantine.Message, fastByzantine.Entry, fastByzantine.Delivery>;
 export type FastByzantineProtocol = SimulatedProtocol<

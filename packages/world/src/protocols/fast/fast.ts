@@ -1,20 +1,20 @@
 /**
  * Simulates Fast Paxos with a replicated state machine, whose clients send their requests to the acceptors.
  */
+import { Replication } from "@synod/driver";
 import { countAcceptors, isPhase2Quorum, noSuchRole, type Random, type RoleMachine } from "@synod/protocol/internal";
 import * as fast from "@synod/protocol/internal/fast";
-import { Replication } from "@synod/driver";
-import { newKeyValueMachine } from "@synod/machines";
+import { newKeyValueMachine } from "@synod/store";
+import type { Randomness } from "../../base/randomness.ts";
 import type { BallotRules } from "../../check/ballot-rules.ts";
 import { ConsensusChecker } from "../../check/consensus.ts";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
-import type { Randomness } from "../../base/randomness.ts";
-import { FastWatcher } from "./watcher.ts";
 import { drawLeaderTimes } from "../stores/leader-times.ts";
 import { drawLimits } from "../stores/limits.ts";
 import { ReplicaCheckers } from "../stores/replica-checkers.ts";
 import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
 import { steadyLeader, storeCast } from "../stores/store-cast.ts";
+import { FastWatcher } from "./watcher.ts";
 
 type FastCast = Cast<fast.Message, fast.Entry, fast.Delivery>;
 export type FastProtocol = SimulatedProtocol<fast.Message, fast.Entry, fast.Delivery>;

@@ -1,17 +1,18 @@
 /** Simulates Generalized Paxos with the replicated state machine, its sessions, snapshots and clients. */
+import { Replication } from "@synod/driver";
 import { noSuchRole, type QuorumSystem, type Random, type RoleMachine } from "@synod/protocol/internal";
 import * as generalized from "@synod/protocol/internal/generalized";
-import { Replication } from "@synod/driver";
-import { newInterference, newKeyValueMachine, Replica } from "@synod/machines/internal";
+import { newInterference, Replica } from "@synod/replica/internal";
+import { newKeyValueMachine } from "@synod/store/internal";
+import type { Randomness } from "../../base/randomness.ts";
 import { HistoriesChecker } from "../../check/histories.ts";
 import type { Cast, Setting, SimulatedProtocol } from "../../protocol.ts";
-import type { Randomness } from "../../base/randomness.ts";
-import { drawHistoryLimits } from "./limits.ts";
-import { GeneralizedWatcher } from "./watcher.ts";
 import { drawLeaderTimes } from "../stores/leader-times.ts";
 import { ReplicaCheckers } from "../stores/replica-checkers.ts";
 import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
 import { steadyLeader, storeCast } from "../stores/store-cast.ts";
+import { drawHistoryLimits } from "./limits.ts";
+import { GeneralizedWatcher } from "./watcher.ts";
 
 export type GeneralizedRole = RoleMachine<generalized.Message, generalized.Entry, generalized.Delivery>;
 export type GeneralizedProtocol = SimulatedProtocol<generalized.Message, generalized.Entry, generalized.Delivery>;

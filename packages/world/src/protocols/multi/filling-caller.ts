@@ -1,7 +1,6 @@
 /** A client that sends transactions to a store that is often full. If there is no room for one, it tries again and again. */
-import { run, type Routine } from "@synod/client/internal/routines";
-import { StoreError, type Operation, type Transaction } from "@synod/machines/internal";
-import { encodePagedTransaction } from "@synod/store/internal";
+import { run, type Routine } from "@synod/calls/internal";
+import { StoreError, type Operation, type Transaction, encodePagedTransaction } from "@synod/store/internal";
 import { ByteWriter } from "@synod/wire";
 import type { Tally } from "../../base/tally.ts";
 import type { QuotaChecker } from "../../check/quota.ts";

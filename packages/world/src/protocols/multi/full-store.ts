@@ -1,5 +1,5 @@
 /** Runs of Multi-Paxos whose store is often full: its quota has room for three or four of the clients' keys, with short values. */
-import { newStore, StoreError, type KeyValueMachine } from "@synod/machines/internal";
+import { newStore, StoreError, type KeyValueMachine } from "@synod/store/internal";
 import { ByteWriter } from "@synod/wire";
 import { keyOverheadBytes, QuotaChecker } from "../../check/quota.ts";
 import { restartsAfter } from "../../faults/restarts.ts";

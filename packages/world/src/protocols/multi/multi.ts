@@ -1,6 +1,16 @@
 /**
  * Multi-Paxos in the world: the replicated state machine, with its sessions, snapshots and clients.
  */
+import { Session, type SessionOptions } from "@synod/client";
+import { overNetwork } from "@synod/client/internal";
+import {
+  leavingConsumer,
+  Replication,
+  type Consumer,
+  type Front,
+  type ReplicationOptions,
+} from "@synod/driver/internal";
+import type { Access, Address, Clock, QuorumSystem, Random, RoleMachine, ServiceMessage } from "@synod/protocol";
 import {
   addressOf,
   flexible,
@@ -11,41 +21,32 @@ import {
   noSuchRole,
   roleOf,
 } from "@synod/protocol/internal";
-import type { Access, Address, Clock, QuorumSystem, Random, RoleMachine, ServiceMessage } from "@synod/protocol";
 import * as multi from "@synod/protocol/internal/multi";
-import { Session, type SessionOptions } from "@synod/client";
-import { overNetwork } from "@synod/client/internal";
-import {
-  leavingConsumer,
-  Replication,
-  type Consumer,
-  type Front,
-  type ReplicationOptions,
-} from "@synod/driver/internal";
-import { newStore, Replica, type ReplicaOptions } from "@synod/machines";
+import { Replica, type ReplicaOptions } from "@synod/replica";
 import { FileSnapshots, type FileLayer, type SnapshotStore } from "@synod/storage";
-import type { Cast, Life, CallerSurroundings, Setting, SimulatedProtocol } from "../../protocol.ts";
+import { newStore } from "@synod/store";
 import type { Randomness } from "../../base/randomness.ts";
-import { administration, nodesAfter } from "./administration.ts";
-import { mostLater } from "./administrator.ts";
-import { proposingDue } from "./due.ts";
-import { drawLease, drawMostlyReads, siteAmong, withPatience } from "./leases.ts";
-import { NodeServer, type NodeServerOptions } from "./node-server.ts";
-import { NodeServers } from "./node-clients.ts";
-import { comparedAcceptor } from "./compared-acceptor.ts";
-import { withTimeout } from "./timeouts.ts";
+import type { Cast, Life, CallerSurroundings, Setting, SimulatedProtocol } from "../../protocol.ts";
 import { drawLeaderTimes } from "../stores/leader-times.ts";
-import { MultiCheckers } from "./checkers.ts";
 import { drawLargeLimits, takesOneRequestAtATime } from "../stores/limits.ts";
 import { realLockParts, type LockParts } from "../stores/lock-crowd.ts";
-import { faultPointsOf, situations } from "./situations.ts";
-import { MultiWatcher } from "./watcher.ts";
 import { drawPaceByBytes, Replicas } from "../stores/replicas.ts";
 import { realLogParts, type RoleLogParts } from "../stores/role-log.ts";
 import { drawStaleReads, freshnessCheckers } from "../stores/stale-reads.ts";
 import { StatusCount } from "../stores/status-count.ts";
-import { realStoreParts, type StoreParts } from "../stores/store-crowd.ts";
 import { steadyLeader, storeCast } from "../stores/store-cast.ts";
+import { realStoreParts, type StoreParts } from "../stores/store-crowd.ts";
+import { administration, nodesAfter } from "./administration.ts";
+import { mostLater } from "./administrator.ts";
+import { MultiCheckers } from "./checkers.ts";
+import { comparedAcceptor } from "./compared-acceptor.ts";
+import { proposingDue } from "./due.ts";
+import { drawLease, drawMostlyReads, siteAmong, withPatience } from "./leases.ts";
+import { NodeServers } from "./node-clients.ts";
+import { NodeServer, type NodeServerOptions } from "./node-server.ts";
+import { faultPointsOf, situations } from "./situations.ts";
+import { withTimeout } from "./timeouts.ts";
+import { MultiWatcher } from "./watcher.ts";
 
 type MultiCast = Cast<multi.Message, multi.Entry, multi.Delivery>;
 export type MultiProtocol = SimulatedProtocol<multi.Message, multi.Entry, multi.Delivery>;

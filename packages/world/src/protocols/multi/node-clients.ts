@@ -1,6 +1,6 @@
 /** Connects clients to the servers of separate nodes. A client stays with a node until that ends or is silent, as one of etcd does. */
+import { Timeout } from "@synod/calls/internal";
 import { addressOf, nodeOf, type Access, type Address } from "@synod/protocol";
-import { Timeout } from "@synod/client";
 import { microsecondsPerMillisecond } from "../../base/clock.ts";
 import type { Calls, Life, CallerSurroundings, Setting } from "../../protocol.ts";
 import type { Behind } from "../stores/replicas.ts";

@@ -2,9 +2,10 @@
  * Answers calls as a separate node answers the clients of its etcd server: with a session of its own, which runs in the
  * process of the learner, and with direct queries of the replica there.
  */
-import { addressOf, clientOfNode, nodeOf, showAddress, tickMilliseconds, type Access } from "@synod/protocol/internal";
 import { Session } from "@synod/client";
-import { encodeGet, type Replica } from "@synod/machines";
+import { addressOf, clientOfNode, nodeOf, showAddress, tickMilliseconds, type Access } from "@synod/protocol/internal";
+import type { Replica } from "@synod/replica";
+import { encodeGet } from "@synod/store";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { microsecondsPerMillisecond } from "../../base/clock.ts";
 import type { Calls, Life, Setting } from "../../protocol.ts";

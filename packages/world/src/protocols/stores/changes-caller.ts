@@ -1,8 +1,9 @@
 /**
  * A client that receives every change of a range of keys. If its process ends, the next one continues where it stopped.
  */
-import { StoreError, type KeyRange } from "@synod/machines";
-import { nextOf, type Routine, type tellChanges } from "@synod/client/internal/routines";
+import { nextOf, type Routine } from "@synod/calls/internal";
+import type { tellChanges } from "@synod/client/internal/routines";
+import { StoreError, type KeyRange } from "@synod/store";
 import { ChangesChecker } from "../../check/changes.ts";
 import { allKeys } from "../../check/recorded-store.ts";
 import { StoreCaller, type StoreCallerOptions } from "./store-caller.ts";

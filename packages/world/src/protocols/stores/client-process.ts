@@ -2,10 +2,10 @@
  * The process of a client that holds locks or watches keys. It has a session, timers, and a clock that runs a little
  * fast or slow. It may pause for a while, and end without a message.
  */
-import { nodeOf, type Access, type Address, type ServiceMessage } from "@synod/protocol";
+import type { Time } from "@synod/calls/internal";
 import { Session, type SessionOptions } from "@synod/client";
-import type { Time } from "@synod/client/internal/routines";
 import type { HostedActor } from "@synod/driver";
+import { nodeOf, type Access, type Address, type ServiceMessage } from "@synod/protocol";
 import type { CallerSurroundings } from "../../protocol.ts";
 
 /**

@@ -2,10 +2,9 @@
  * A client that attaches keys to leases. It renews a lease for a while, and then revokes it or forgets about it. It writes
  * several keys in one transaction, also keys that other clients write. The model of the store judges each answer.
  */
-import { StoreError, type Operation, type Transaction } from "@synod/machines/internal";
-import { encodePagedTransaction } from "@synod/store/internal";
+import type { Routine } from "@synod/calls/internal";
+import { StoreError, type Operation, type Transaction, encodePagedTransaction } from "@synod/store/internal";
 import { ByteWriter } from "@synod/wire";
-import type { Routine } from "@synod/client/internal/routines";
 import { showTransaction } from "../../check/store-answers.ts";
 import { StoreCaller } from "./store-caller.ts";
 import { drawTransaction } from "./transactions.ts";

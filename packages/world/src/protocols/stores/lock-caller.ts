@@ -2,13 +2,13 @@
  * A client that acquires locks. While it believes that it holds one, it writes to a resource outside the store, with
  * the lock's token. It may pause or end while it holds the lock, and its writes may arrive long after that.
  */
-import { Cancelled } from "@synod/client";
-import { run, type Lock, type LockLink, type Routine, type takeLock } from "@synod/client/internal/routines";
+import { Cancelled, run, type Routine } from "@synod/calls/internal";
+import type { Lock, LockLink, takeLock } from "@synod/client/internal/routines";
 import { encodeCas, encodePagedTransaction, readInteger, readPagedReply } from "@synod/store/internal";
 import type { LockQueueChecker } from "../../check/lock-queues.ts";
 import type { LockChecker } from "../../check/locks.ts";
-import { ProcessCaller, type ProcessCallerOptions } from "./process-caller.ts";
 import type { ClientProcess } from "./client-process.ts";
+import { ProcessCaller, type ProcessCallerOptions } from "./process-caller.ts";
 import { WatchedLink } from "./watched-link.ts";
 
 const lockKeys = ["lock/a", "lock/b"];

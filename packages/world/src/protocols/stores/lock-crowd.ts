@@ -1,7 +1,8 @@
 /** The clients of a run that hold locks and watch keys, in addition to the usual ones. */
-import type { Access, ServiceMessage } from "@synod/protocol";
+import type { Routine } from "@synod/calls/internal";
 import type { SessionOptions } from "@synod/client";
-import { takeLock, watch, type LockLink, type Routine } from "@synod/client/internal/routines";
+import { takeLock, watch, type LockLink } from "@synod/client/internal/routines";
+import type { Access, ServiceMessage } from "@synod/protocol";
 import type { Randomness } from "../../base/randomness.ts";
 import { LockQueueChecker } from "../../check/lock-queues.ts";
 import { LockChecker } from "../../check/locks.ts";

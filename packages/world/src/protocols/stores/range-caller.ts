@@ -2,10 +2,11 @@
  * A client that reads all keys page by page. All pages must be as of one revision, even if that revision is compacted
  * meanwhile. The client itself sometimes compacts the store while it reads.
  */
-import { StoreError, type PageRequest, type RangePage } from "@synod/machines/internal";
-import type { readRange, Routine } from "@synod/client/internal/routines";
-import { showRecord } from "../../check/store-answers.ts";
+import type { Routine } from "@synod/calls/internal";
+import type { readRange } from "@synod/client/internal/routines";
+import { StoreError, type PageRequest, type RangePage } from "@synod/store/internal";
 import { allKeys } from "../../check/recorded-store.ts";
+import { showRecord } from "../../check/store-answers.ts";
 import { StoreCaller, type StoreCallerOptions } from "./store-caller.ts";
 
 /** The records of a page. Real pages are much larger. */

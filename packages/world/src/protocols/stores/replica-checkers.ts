@@ -3,21 +3,22 @@
  * clients. A checker of the protocol itself determines the chosen values.
  */
 import { limits, noOp, type Value } from "@synod/protocol/internal";
-import { newKeyValueMachine, newStore, Replica, type ReplicaOptions, type StateMachine } from "@synod/machines";
+import { Replica, type ReplicaOptions, type StateMachine } from "@synod/replica";
+import { newKeyValueMachine, newStore } from "@synod/store";
 import { ByteWriter, type ByteReader } from "@synod/wire";
+import type { Tally } from "../../base/tally.ts";
+import type { Report } from "../../base/violation.ts";
 import { AskedRequests } from "../../check/asked.ts";
 import { DeliveryChecker } from "../../check/delivery.ts";
 import { isMembershipValue } from "../../check/members.ts";
 import { OnceChecker } from "../../check/once.ts";
+import { RecordedStore } from "../../check/recorded-store.ts";
 import { ReplicasChecker } from "../../check/replicas.ts";
 import type { ExecutedBy, RequestRun } from "../../check/sessions.ts";
 import { SnapshotsChecker } from "../../check/snapshots.ts";
-import { RecordedStore } from "../../check/recorded-store.ts";
 import { WatchedMachine } from "../../check/watched-machine.ts";
 import { watchReplica } from "../../check/watched-replica.ts";
 import { WrittenKeys } from "../../check/written-keys.ts";
-import type { Tally } from "../../base/tally.ts";
-import type { Report } from "../../base/violation.ts";
 import type { Calls } from "../../protocol.ts";
 import type { Operation, Workload } from "../../workloads/workload.ts";
 

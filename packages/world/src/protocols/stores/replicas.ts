@@ -1,12 +1,12 @@
 /** The nodes of a run that replicate a state machine. Each has a learner, a replica, and snapshots on its disk. */
+import type { Consumer, Front, ReplicationOptions } from "@synod/driver/internal";
 import { addressOf, nodeOf, roleOf } from "@synod/protocol";
 import type { Address, ReplicaDelivery, ReplicatedLearner } from "@synod/protocol";
-import type { Consumer, Front, ReplicationOptions } from "@synod/driver/internal";
-import type { Replica } from "@synod/machines";
+import type { Replica } from "@synod/replica";
 import { FileSnapshots, type FileLayer, type SnapshotStore } from "@synod/storage";
-import type { Life } from "../../protocol.ts";
 import type { Randomness } from "../../base/randomness.ts";
 import type { Tally } from "../../base/tally.ts";
+import type { Life } from "../../protocol.ts";
 import { drawPartBytes } from "./limits.ts";
 import { survivingSnapshot } from "./surviving-snapshot.ts";
 

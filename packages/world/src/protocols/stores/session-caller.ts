@@ -3,10 +3,12 @@
  * behaviour, it also stops waiting early, cancels, repeats messages, leaves, and sends several requests at once. After
  * the faults, an exacting client makes many calls at once, and each must be answered in time.
  */
-import { addressOf, nodeOf, type Access, type Address, type ServiceMessage } from "@synod/protocol";
-import { LimitError, Overloaded, type ClientError, type Session, type SessionOptions } from "@synod/client";
+import { Overloaded, type ClientError } from "@synod/calls/internal";
+import type { Session, SessionOptions } from "@synod/client";
 import type { HostedActor } from "@synod/driver";
-import { StoreError } from "@synod/machines";
+import { addressOf, nodeOf, type Access, type Address, type ServiceMessage } from "@synod/protocol";
+import { LimitError } from "@synod/replica";
+import { StoreError } from "@synod/store";
 import type { Tally } from "../../base/tally.ts";
 import type { Report } from "../../base/violation.ts";
 import type { Caller, CallerSurroundings } from "../../protocol.ts";

@@ -1,5 +1,5 @@
 /** A client that uses the store with revisions again and again. Its process may end at any time. */
-import { answerTo, run, type Routine } from "@synod/client/internal/routines";
+import { answerTo, run, type Routine } from "@synod/calls/internal";
 import type { Report } from "../../base/violation.ts";
 import type { RecordedStore } from "../../check/recorded-store.ts";
 import type { ClientProcess } from "./client-process.ts";

@@ -1,5 +1,7 @@
 /** The calls of a store with revisions, through the session of a simulated client. */
-import { readOk, StoreError, type Transaction } from "@synod/machines";
+import { answerTo, type Routine } from "@synod/calls/internal";
+import type { Session } from "@synod/client";
+import { readOk, StoreError, type Transaction } from "@synod/store";
 import {
   encodeCompact,
   encodeGrant,
@@ -9,12 +11,11 @@ import {
   readLease,
   readRangePage,
   readStoreRevision,
-  type PageRequest,
-  type RangePage,
-} from "@synod/machines/internal";
-import { encodePagedTransaction, encodeUpgrade, readPagedReply, type PagedReply } from "@synod/store/internal";
-import type { Session } from "@synod/client";
-import { answerTo, type Routine } from "@synod/client/internal/routines";
+  encodePagedTransaction,
+  encodeUpgrade,
+  readPagedReply,
+} from "@synod/store/internal";
+import type { PageRequest, RangePage, PagedReply } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 
 const untilAnswered = { deadlineMs: Infinity };

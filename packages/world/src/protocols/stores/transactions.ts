@@ -1,5 +1,5 @@
 /** Draws transactions of every kind, including those that the store must refuse. */
-import type { Comparison, KeyRange, Operation, RangeRequest, Transaction } from "@synod/machines/internal";
+import type { Comparison, KeyRange, Operation, RangeRequest, Transaction } from "@synod/store/internal";
 import type { Randomness } from "../../base/randomness.ts";
 
 const encoder = new TextEncoder();

@@ -1,8 +1,8 @@
 /**
  * A client that watches keys, slowly or fast. Sometimes its process ends, and the next one continues where it stopped.
  */
-import { ChangesMissed } from "@synod/client";
-import { nextOf, run, type Told, type watch } from "@synod/client/internal/routines";
+import { ChangesMissed, nextOf, run } from "@synod/calls/internal";
+import type { Told, watch } from "@synod/client/internal/routines";
 import { byteString } from "@synod/wire/internal";
 import type { WatchChecker } from "../../check/watches.ts";
 import { ProcessCaller, type ProcessCallerOptions } from "./process-caller.ts";

@@ -1,0 +1,86 @@
+/** What workers and schedules need of a cluster. It consists of routines, so that the simulator runs the same code as programs. */
+import { encodeCommand, encodeQuery, nothingKnown, readOutcome } from "@synod/machines/internal";
+import type { AnswerOf, InputOf, MachineDefinition, Outcome } from "@synod/machines/internal";
+import type { ByteReader } from "@synod/wire";
+import { lasting } from "./admission.ts";
+import type { MachineSession } from "./machine-session.ts";
+import { answerTo, type Routine } from "./routine.ts";
+import type { Time } from "./time.ts";
+
+export interface Link {
+  readonly session: Pick<MachineSession, "submitCommand" | "submitQuery">;
+  readonly time: Time;
+  readonly isClosed: () => boolean;
+  /** Changes when the cluster is restored or recovered. Missing if a worker cannot outlive its cluster. */
+  readonly generation?: (() => number | undefined) | undefined;
+  /** Replaces the timeouts of workers where none can die, so that a test's clock need not stop for each extension. */
+  readonly leaseMs?: number | undefined;
+  /** Replaces the time for which a clean-up waits for aborted steps, where no clock moves by itself. */
+  readonly abortMs?: number | undefined;
+  /** Calls back after the work that is ready now, so that one command reports all jobs that end together. */
+  readonly soon: (run: () => void) => void;
+}
+
+/** How long a worker or schedule waits after a failed call. */
+export const pauseMs = 1000;
+
+/**
+ * Sends a command without a deadline. The session repeats it until it is answered, and runs it once. So the caller learns what
+ * it was given, also after a failover.
+ */
+export function* command<Machine extends MachineDefinition, Name extends keyof Machine["commands"] & string>(
+  { session }: Link,
+  machine: Machine,
+  name: Name,
+  input: InputOf<Machine["commands"][Name], undefined>[0],
+  signal: AbortSignal,
+): Routine<AnswerOf<Machine["commands"][Name]>> {
+  const outcome = yield* answerTo<Outcome>((resolve, reject) =>
+    session.submitCommand(
+      (call) => encodeCommand(call, { machine: machine.name, version: machine.version, name, input }),
+      readOutcome,
+      resolve,
+      reject,
+      lasting(signal),
+    ),
+  );
+  return answerOf(outcome);
+}
+
+/** Asks for the present answer of a query, and then waits with long polls until `select` returns something for it. */
+export function* until<Machine extends MachineDefinition, Name extends keyof Machine["queries"] & string, Selected>(
+  { session }: Link,
+  query: {
+    readonly machine: Machine;
+    readonly name: Name;
+    readonly input: InputOf<Machine["queries"][Name], undefined>[0];
+  },
+  select: (answer: AnswerOf<Machine["queries"][Name]>) => Selected | undefined,
+  signal: AbortSignal,
+): Routine<Selected> {
+  const call = { ...query, machine: query.machine.name, version: query.machine.version };
+  const read = (reply: ByteReader): readonly [id: number, Outcome | undefined] => [
+    reply.integer("id"),
+    reply.remaining === 0 ? undefined : readOutcome(reply),
+  ];
+  for (let known = nothingKnown; ;) {
+    const options = { ...lasting(signal), isLongPoll: known !== nothingKnown };
+    const [id, outcome] = yield* answerTo<ReturnType<typeof read>>((resolve, reject) =>
+      session.submitQuery((writer) => encodeQuery(writer, call, known), read, resolve, reject, options),
+    );
+    const selected = outcome && select(answerOf(outcome));
+    if (selected !== undefined) return selected;
+    known = id;
+  }
+}
+
+/** For the loops of workers and schedules, which handle every failure of a call. */
+export function rethrow(failure: unknown): never {
+  throw failure;
+}
+
+function answerOf<Answer>(outcome: Outcome): Answer {
+  if ("error" in outcome) throw outcome.error;
+  // The replicas ran the function from which the type is inferred.
+  return outcome.answer as Answer;
+}

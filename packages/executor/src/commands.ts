@@ -1,0 +1,158 @@
+/** Runs commands, and gives them their context. */
+import { newJob, queues } from "@synod/jobs/internal";
+import { callByName, setTimerOf } from "@synod/machines/internal";
+import type { CommandContext, ErrorClasses, MachineDefinition, MachineCall } from "@synod/machines/internal";
+import { RefusalError } from "@synod/replica/internal";
+import { copyOf } from "@synod/values/internal";
+import { encodeSignal, encodeValue, workflows } from "@synod/workflows/internal";
+import type { Clock } from "./clock.ts";
+import { callFunction, checkedInput } from "./functions.ts";
+import type { Machines, Running } from "./machines.ts";
+import { Transaction } from "./transaction.ts";
+
+export class Commands {
+  readonly #machines: Machines;
+  readonly #clock: Clock;
+  readonly #random: () => number;
+  /** That of the command that runs. */
+  #transaction: Transaction | undefined;
+  #now = 0;
+  /** A call of a machine whose code this node lacks. A command must not go on as if that machine had refused it. */
+  #refusal: RefusalError | undefined;
+  readonly #contexts = new WeakMap<Running, CommandContext>();
+
+  constructor(machines: Machines, clock: Clock, random: () => number) {
+    this.#machines = machines;
+    this.#clock = clock;
+    this.#random = random;
+  }
+
+  /** Runs a command in a transaction that the caller commits. Returns its answer, or throws its error. */
+  run(transaction: Transaction, running: Running, name: string, input: unknown): unknown {
+    [this.#now, this.#refusal] = [this.#clock.read(), undefined];
+    const answer = this.#within(transaction, running, name, input);
+    this.#requireNoRefusal();
+    return answer;
+  }
+
+  #requireNoRefusal(): void {
+    if (this.#refusal !== undefined) throw this.#refusal;
+  }
+
+  #within(transaction: Transaction, running: Running, name: string, input: unknown): unknown {
+    const outer = this.#transaction;
+    this.#transaction = transaction;
+    try {
+      return callFunction(running.code, "command", name, [
+        transaction.stateOf(running.data),
+        input,
+        this.#contextOf(running),
+      ]);
+    } catch (failure) {
+      transaction.abandon();
+      throw failure;
+    } finally {
+      this.#transaction = outer;
+    }
+  }
+
+  get #present(): Transaction {
+    if (this.#transaction !== undefined) return this.#transaction;
+    throw new TypeError("the command has returned, so its context cannot be used any more; commands are synchronous");
+  }
+
+  #contextOf(running: Running): CommandContext {
+    const known = this.#contexts.get(running);
+    if (known?.now === this.#now) return known;
+    const context = known === undefined ? this.#newContext(running) : { ...known, now: this.#now };
+    this.#contexts.set(running, context);
+    return context;
+  }
+
+  #newContext(running: Running): CommandContext {
+    const context = {
+      now: this.#now,
+      random: this.#random,
+      after: (delayMs: number) => {
+        if (!Number.isFinite(delayMs)) throw new RangeError(`after: expected milliseconds, got ${delayMs}`);
+        return byCommand(running.code, (name, input) => this.#setTimer(running, delayMs, name, input));
+      },
+      cancel: (id: number) => void this.#present.timersOf(running.data).byId.delete(id),
+      machine: (other: MachineDefinition) => {
+        if (typeof other?.commands !== "object") throw new TypeError("machine: expected the result of defineMachine");
+        return byCommand(other, (name, input) => this.#call(other, name, input));
+      },
+      queue: (queue: string) => ({
+        add: (data: unknown, options: object = {}) => {
+          const job = newJob(queue, data, options, () => this.#newId());
+          return { id: job.id, isDuplicate: !this.#call(queues, "add", job) };
+        },
+      }),
+      workflow: (workflow: string) => ({
+        start: (value: unknown, { id = this.#newId(), ...unknown }: { readonly id?: string } = {}) => {
+          for (const name in unknown) throw new TypeError(`start: there is no option ${name}; expected id`);
+          const input = encodeValue("the input of a run", value);
+          return { id, isDuplicate: !this.#call(workflows, "startRun", { workflow, id, input }) };
+        },
+        signal: (id: string, name: string, value: unknown) =>
+          this.#call(workflows, "signal", { workflow, id, name, value: encodeSignal(name, value) }),
+      }),
+      [callByName]: this.#callByName.bind(this),
+      [setTimerOf]: (machine: string, name: string, input: unknown) =>
+        this.#setTimer(this.#require(machine, 0), 0, name, input),
+    };
+    // The types of the functions follow from the definitions.
+    return context as unknown as CommandContext;
+  }
+
+  /** Machines share no objects, so the input and the answer are copies. */
+  #call({ name: machine, version }: MachineDefinition, name: string, input: unknown, copy = copyOf): unknown {
+    const outer = this.#present;
+    const inner = new Transaction(outer);
+    const answer = copy(this.#within(inner, this.#require(machine, version), name, copyOf(input)));
+    inner.commitTo(outer);
+    return answer;
+  }
+
+  /** Returns what one of the two functions makes of the outcome. If `answered` throws, the command is undone. */
+  #callByName(
+    { machine, version, name, input }: MachineCall,
+    answered: (answer: unknown) => unknown,
+    failed: (thrown: unknown, errors: ErrorClasses) => unknown,
+  ): unknown {
+    const { code } = this.#require(machine, version);
+    try {
+      return this.#call(code, name, input, answered);
+    } catch (thrown) {
+      return failed(thrown, code.errors);
+    }
+  }
+
+  #require(machine: string, version: number): Running {
+    try {
+      return this.#machines.require({ machine, version });
+    } catch (failure) {
+      if (failure instanceof RefusalError) this.#refusal = failure;
+      throw failure;
+    }
+  }
+
+  #setTimer({ code, data }: Running, delayMs: number, command: string, value: unknown): number {
+    const input = copyOf(value);
+    checkedInput(code, command, input);
+    const timers = this.#present.timersOf(data);
+    const id = (timers.last += 1);
+    timers.byId.set(id, { at: this.#now + Math.max(0, delayMs), command, input });
+    return id;
+  }
+
+  #newId(): string {
+    return [this.#random(), this.#random()].map((part) => Math.floor(part * 2 ** 53).toString(36)).join("-");
+  }
+}
+
+function byCommand({ commands }: MachineDefinition, call: (name: string, input: unknown) => unknown): object {
+  const functions: Record<string, (input: unknown) => unknown> = {};
+  for (const name of Object.keys(commands)) functions[name] = (input) => call(name, input);
+  return functions;
+}

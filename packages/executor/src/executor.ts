@@ -1,0 +1,201 @@
+/**
+ * Runs the code of users: each command once, one after the other, without waiting for the log. It does no I/O. Its dispatcher
+ * gives it turns, has their batches chosen, and starts it afresh if they are not.
+ */
+import type { MachineDefinition, Need } from "@synod/machines/internal";
+import { PartsReader } from "@synod/replica/internal";
+import { ByteWriter } from "@synod/wire";
+import { builtInMachines } from "@synod/workflows/internal";
+import { Clock } from "./clock.ts";
+import { Commands } from "./commands.ts";
+import { figuresOf, type Figures } from "./figures.ts";
+import { endOfList, readClock, readItems, writeClock } from "./journal/items.ts";
+import { Machines, type FailedBegin, type Running } from "./machines.ts";
+import { needsCode, Queries, readAsked } from "./queries.ts";
+import { Quota } from "./quota.ts";
+import { isCommand, readRequest, Requests } from "./requests.ts";
+import { Steps } from "./steps.ts";
+import type { ExecutorHost, Turn, TurnResult } from "./turn.ts";
+
+/** Requests, reads and timers each get this long in a turn, or until its batch has this size. So none keeps the others waiting. */
+const [sliceMs, sliceBytes] = [10, 1024 * 1024];
+/** A chain of timers also ends its slice where the clock stands still, as in tests. */
+const maxSliceCount = 5000;
+/** When it looks again at timers that wait for code. */
+const lackingMs = 1000;
+const maxNotices = 3;
+
+export class Executor {
+  readonly #host: ExecutorHost;
+  readonly #clock: Clock;
+  readonly #steps: Steps;
+  readonly #machines: Machines;
+  readonly #quota: Quota;
+  readonly #requests: Requests;
+  readonly #queries: Queries;
+  #feed: Uint8Array[] = [];
+  #epoch = 0;
+  /** What this turn has produced so far. */
+  readonly #batch = new ByteWriter();
+  readonly #lacks: Need[] = [];
+  readonly #notices: string[] = [];
+  #unmet: readonly Need[] = [];
+
+  /** @param code the machines of the user */
+  constructor(code: readonly MachineDefinition[], host: ExecutorHost) {
+    const notify = (notice: string): void => void (this.#notices.length < maxNotices && this.#notices.push(notice));
+    const [clock, steps] = [new Clock(host), new Steps(host, notify)];
+    const machines = new Machines([...builtInMachines, ...code], steps, this.#batch, notify);
+    const [commands, quota] = [new Commands(machines, clock, host.random), new Quota(machines, host.heapBytes)];
+    [this.#host, this.#clock, this.#steps, this.#machines, this.#quota] = [host, clock, steps, machines, quota];
+    this.#requests = new Requests({ machines, commands, steps, quota, notify });
+    this.#queries = new Queries(machines, steps, clock, host);
+  }
+
+  /** The machines that it can run. */
+  get code(): readonly Need[] {
+    return this.#machines.code;
+  }
+
+  /** An estimate of the memory of all machines. */
+  get sizeBytes(): number {
+    return this.#machines.sizeBytes;
+  }
+
+  get failedBegins(): readonly FailedBegin[] {
+    return this.#machines.failedBegins;
+  }
+
+  /** With the calls since the last figures. Undefined unless it is in charge. */
+  takeFigures(): Figures | undefined {
+    if (!this.#machines.mayBegin) return undefined;
+    return { epoch: this.#epoch, ...figuresOf(this.#machines, this.#steps.takeUsage(), this.#clock.read()) };
+  }
+
+  /** If this throws, the executor cannot go on. */
+  turn(turn: Turn): TurnResult {
+    const hasFollowed = this.#follow(turn);
+    const isInCharge = turn.isFed && turn.epoch > 0;
+    this.#machines.mayBegin = isInCharge;
+    this.#unmet = turn.unmet;
+    this.#quota.quotaBytes = turn.quotaBytes;
+    const mayRun = isInCharge && this.#hasCode(this.#machines.outdated);
+    const requests = this.#slice(mayRun ? turn.requests : [], (entry) => this.#request(entry));
+    // Workers renew their leases before the timers of these run.
+    const timerAtMs = mayRun ? this.#runTimers() : isInCharge ? this.#host.nowMs() + lackingMs : Infinity;
+    const reads = this.#slice(turn.reads, (read) => {
+      const asked = readAsked(read);
+      if (asked !== undefined && isInCharge && !this.#hasCode(asked.queries.filter(needsCode))) return false;
+      if (asked !== undefined) this.#queries.ask(asked);
+      return true;
+    });
+    const loaded = isInCharge ? [...this.#machines.loaded] : [];
+    const answers = this.#queries.endTurn(hasFollowed || loaded.some(({ writes }) => writes.length > 0));
+    const nowMs = this.#host.nowMs();
+    this.#steps.stopTiming(nowMs);
+    for (const data of loaded) data.endTurn(this.#batch, nowMs, this.#host.pieceBytes);
+    const wakeAtMs = loaded.some(({ isRebasing }) => isRebasing) ? nowMs : Math.min(timerAtMs, this.#queries.wakeAtMs);
+    return {
+      requests,
+      reads,
+      batch: this.#takeBatch(),
+      answers,
+      lacks: this.#lacks.splice(0),
+      wakeInMs: Math.max(0, wakeAtMs - nowMs),
+      code: this.code,
+      limitBytes: this.#host.heapBytes,
+      notices: this.#notices.splice(0),
+    };
+  }
+
+  /** Returns whether the machines may have changed. */
+  #follow({ isFresh, feed, isFed, epoch, aborts }: Turn): boolean {
+    if (isFresh) {
+      this.#feed = [];
+      this.#machines.clear();
+      this.#queries.clear();
+    }
+    // A new epoch has made the journals drop an incomplete base.
+    if (epoch !== this.#epoch) for (const data of this.#machines.loaded) data.abandonRebase();
+    // Its figures count only the calls of that epoch.
+    if (epoch !== this.#epoch) this.#steps.takeUsage();
+    this.#epoch = epoch;
+    for (const part of feed) this.#feed.push(part);
+    const parts = isFed ? this.#feed.splice(0) : [];
+    const [reader, sizeBytes] = [new PartsReader(parts), parts.reduce((sum, { length }) => sum + length, 0)];
+    while (reader.offset < sizeBytes) {
+      for (const item of readItems(reader)) {
+        if (item.kind === "time") this.#clock.reach(readClock(item.body));
+        else this.#machines.follow(item);
+      }
+    }
+    this.#steps.remember(aborts);
+    return sizeBytes > 0;
+  }
+
+  /** Returns how many it has taken before the slice ended, or `take` returned false. */
+  #slice<Work>(work: Iterable<Work>, take: (each: Work) => boolean): number {
+    const [endMs, endBytes] = [this.#host.nowMs() + sliceMs, this.#batch.length + sliceBytes];
+    const { abortedCount } = this.#steps;
+    let count = 0;
+    for (const each of work) {
+      if (!take(each)) break;
+      count += 1;
+      if (this.#host.nowMs() >= endMs || this.#batch.length >= endBytes || count >= maxSliceCount) break;
+      // The next step is likely to be aborted too, which would undo this turn again.
+      if (this.#steps.abortedCount > abortedCount) break;
+    }
+    return count;
+  }
+
+  #request(entry: Uint8Array): boolean {
+    const request = readRequest(entry);
+    if (!this.#hasCode(request.calls.filter(isCommand))) return false;
+    this.#requests.run(request, this.#batch);
+    return true;
+  }
+
+  /** Lets machines begin or migrate. Returns false if a call should wait, because another node may have the code for it. */
+  #hasCode(needs: readonly Need[]): boolean {
+    for (const need of needs) {
+      const lacking = this.#machines.prepare(need);
+      if (lacking === undefined) continue;
+      if (this.#unmet.some(({ machine, version }) => machine === lacking.machine && version === lacking.version))
+        continue;
+      this.#lacks.push(lacking);
+      return false;
+    }
+    return true;
+  }
+
+  /** Returns when the next one is due, on the host's clock. */
+  #runTimers(): number {
+    let nextInMs = this.#machines.outdated.length > 0 ? lackingMs : Infinity;
+    for (const { name } of [...this.#machines.loaded]) {
+      const need = { machine: name, version: 0 };
+      const dueInMs = (): number => (this.#machines.dataOf(name)?.timers.earliest?.at ?? Infinity) - this.#clock.read();
+      const running = dueInMs() <= 0 && this.#hasCode([need]) ? this.#machines.find(need) : undefined;
+      if (running !== undefined)
+        this.#slice(dueIds(running, this.#clock.read()), (id) => (this.#requests.runTimer(running, id), true));
+    }
+    // A timer may have set others, in any machine.
+    for (const { name, version, timers } of this.#machines.loaded) {
+      const inMs = (timers.earliest?.at ?? Infinity) - this.#clock.read();
+      nextInMs = Math.min(nextInMs, this.#machines.has({ machine: name, version }) ? inMs : lackingMs);
+    }
+    return this.#host.nowMs() + nextInMs;
+  }
+
+  #takeBatch(): Uint8Array {
+    const batch = this.#batch;
+    if (batch.length === 0) return new Uint8Array(0);
+    writeClock(batch, this.#clock.read());
+    batch.raw(endOfList);
+    return batch.take(Math.min(batch.length, sliceBytes));
+  }
+}
+
+function* dueIds({ data: { timers } }: Running, nowMs: number): Generator<number, undefined> {
+  for (let due = timers.earliest; due !== undefined && due.at <= nowMs; due = timers.earliest) yield due.id;
+  return undefined;
+}

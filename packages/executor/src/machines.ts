@@ -1,0 +1,201 @@
+/** The machines of an executor: their data, and the code that this node has for them. A machine begins or migrates at its first call. */
+import type { MachineDefinition, Need } from "@synod/machines/internal";
+import { messageOf, RefusalError, utf8 } from "@synod/replica/internal";
+import { noLimit, writeExact } from "@synod/values/internal";
+import { ByteWriter, crc32c } from "@synod/wire";
+import { ForeignMachine } from "./foreign-machine.ts";
+import { beginItem, readSummary, writeItem, type Item, type Summary } from "./journal/items.ts";
+import { Machine, type Roots } from "./machine.ts";
+import { firstRoots, migratedRoots } from "./migration.ts";
+import type { Steps } from "./steps.ts";
+import { stepKind } from "./turn.ts";
+
+/** A machine whose data have the version of its code. */
+export interface Running {
+  readonly code: MachineDefinition;
+  readonly data: Machine;
+}
+
+/** A version of a machine whose `initial` or `migrate` has failed. */
+export interface FailedBegin extends Need {
+  readonly reason: string;
+}
+
+export class Machines {
+  readonly #steps: Steps;
+  readonly #batch: ByteWriter;
+  readonly #notify: (notice: string) => void;
+  readonly #code = new Map<string, MachineDefinition>();
+  /** Why a version that this node has cannot begin. */
+  readonly #failures = new Map<string, FailedBegin>();
+  readonly #loaded = new Map<string, Machine>();
+  /** The machines whose code this node lacks. */
+  readonly #foreign = new Map<string, ForeignMachine>();
+  readonly #running = new Map<string, Running>();
+
+  /** Only the executor in charge may let a machine begin or migrate. */
+  mayBegin = false;
+
+  /** @param batch gets the items of machines that begin or are removed */
+  constructor(code: readonly MachineDefinition[], steps: Steps, batch: ByteWriter, notify: (notice: string) => void) {
+    for (const each of code) this.#code.set(each.name, each);
+    this.#steps = steps;
+    this.#batch = batch;
+    this.#notify = notify;
+  }
+
+  get loaded(): Iterable<Machine> {
+    return this.#loaded.values();
+  }
+
+  get code(): readonly Need[] {
+    return Array.from(this.#code.values(), ({ name, version }) => ({ machine: name, version }));
+  }
+
+  get sizeBytes(): number {
+    let sum = 0;
+    for (const { sizeBytes } of this.#loaded.values()) sum += sizeBytes;
+    for (const { summary } of this.#foreign.values()) sum += summary.sizeBytes;
+    return sum;
+  }
+
+  get failedBegins(): readonly FailedBegin[] {
+    return [...this.#failures.values()];
+  }
+
+  /** The machines that newer code has migrated, or whose timers wait for code that this node lacks. */
+  get outdated(): readonly Need[] {
+    const newer = [...this.#loaded.values()].filter(({ name, version }) => !this.has({ machine: name, version }));
+    const timed = [...this.#foreign].filter(([, { summary }]) => summary.timers > 0);
+    return [
+      ...newer.map(({ name, version }) => ({ machine: name, version })),
+      ...timed.map(([machine, { summary }]) => ({ machine, version: summary.version })),
+    ];
+  }
+
+  dataOf(name: string): Machine | undefined {
+    return this.#loaded.get(name);
+  }
+
+  /** The machines that have data or code. */
+  get names(): ReadonlySet<string> {
+    return new Set([...this.#code.keys(), ...this.#loaded.keys(), ...this.#foreign.keys()]);
+  }
+
+  codeOf(name: string): MachineDefinition | undefined {
+    return this.#code.get(name);
+  }
+
+  /** Undefined if the machine has not begun. */
+  summaryOf(name: string): Summary | undefined {
+    return (this.#loaded.get(name) ?? this.#foreign.get(name))?.summary;
+  }
+
+  /** The state as it is stored, with or without its code. A machine that has not begun does so. */
+  stateOf(name: string): object | undefined {
+    if (this.summaryOf(name) === undefined) this.prepare({ machine: name, version: 0 });
+    return (this.#loaded.get(name) ?? this.#foreign.get(name)?.load())?.roots[0];
+  }
+
+  clear(): void {
+    for (const each of [this.#loaded, this.#foreign, this.#running]) each.clear();
+  }
+
+  /** Applies an item that another executor has written. Pieces of a base would only repeat what it has. */
+  follow(item: Item): void {
+    const { kind, machine: name, body } = item;
+    if (kind === "base" || kind === "remove") this.#forget(name);
+    if (kind === "base" && this.#code.has(name)) this.#loaded.set(name, new Machine(name, body));
+    else if (kind === "base") this.#foreign.set(name, new ForeignMachine(name, body));
+    const data = this.#loaded.get(name);
+    if (data === undefined) return this.#foreign.get(name)?.follow(item);
+    if (kind === "writes") data.follow(body);
+    if (kind !== "summary") return;
+    const { version, sizeBytes } = readSummary(body);
+    Object.assign(data, { version, sizeBytes });
+  }
+
+  /** The machine, if it can run a call without beginning or migrating. */
+  find({ machine, version }: Need): Running | undefined {
+    let running = this.#running.get(machine);
+    if (running === undefined) {
+      const [code, data] = [this.#code.get(machine), this.#loaded.get(machine)];
+      if (code !== undefined && code.version === data?.version) this.#running.set(machine, (running = { code, data }));
+    }
+    return running !== undefined && running.code.version >= version ? running : undefined;
+  }
+
+  /** Lets a machine begin or migrate, if it must. Returns the code that this node lacks for a call, if any. */
+  prepare(need: Need): Need | undefined {
+    if (this.find(need) !== undefined) return undefined;
+    const { machine } = need;
+    const [code, old] = [this.#code.get(machine), this.#loaded.get(machine)];
+    const version = Math.max(need.version, (old ?? this.#foreign.get(machine)?.summary)?.version ?? 0);
+    if (code === undefined || code.version < version) return { machine, version };
+    this.#begin(code, old);
+    return this.prepare(need);
+  }
+
+  /** @throws RefusalError if this node lacks the code */
+  require(need: Need): Running {
+    const lacking = this.prepare(need);
+    const running = this.find(need);
+    if (running !== undefined) return running;
+    const advice =
+      "no running node has its code; add it to the option machines of all nodes, or see their logs for a failed initial or migrate";
+    const { machine, version } = lacking ?? need;
+    throw new RefusalError(
+      `version ${version} of the machine ${machine} cannot run: ${this.#failures.get(machine)?.reason ?? advice}`,
+    );
+  }
+
+  /** Returns whether it had data. @throws RefusalError while this node has its code, because the next call would begin it anew */
+  remove(name: string): boolean {
+    if (this.#code.has(name) || this.#failures.has(name)) {
+      throw new RefusalError(`the nodes still have the machine ${name}; take it out of their option machines first`);
+    }
+    if (!this.#foreign.delete(name)) return false;
+    beginItem(this.#batch, "remove", name);
+    return true;
+  }
+
+  has({ machine, version }: Need): boolean {
+    return (this.#code.get(machine)?.version ?? 0) >= version;
+  }
+
+  #forget(name: string): void {
+    for (const each of [this.#loaded, this.#foreign, this.#running]) each.delete(name);
+  }
+
+  #begin(code: MachineDefinition, old: Machine | undefined): void {
+    const { name, version } = code;
+    const call = old === undefined ? "initial" : "migrate";
+    // `migrate` gets a copy, so that it changes nothing if it fails.
+    const roots = (): Roots =>
+      old === undefined
+        ? firstRoots(code)
+        : migratedRoots(code, new Machine(name, baseOf(old.roots).base).roots, old.version);
+    try {
+      const { base, sizeBytes } = this.#steps.run([stepKind.begin, crc32c(utf8(name)), version], name, call, () =>
+        baseOf(roots()),
+      );
+      const data = Object.assign(new Machine(name, base), { version, sizeBytes });
+      this.#loaded.set(name, data);
+      writeItem(this.#batch, "base", name, base);
+      data.summarize(this.#batch);
+    } catch (failure) {
+      const reason = `${call} failed: ${messageOf(failure)}; correct it, and start the nodes again`;
+      this.#failures.set(name, { machine: name, version, reason });
+      this.#notify(`version ${version} of the machine ${name} cannot begin: ${reason}`);
+      if (old !== undefined && code.previous !== undefined) this.#code.set(name, code.previous);
+      else this.#code.delete(name);
+    }
+  }
+}
+
+/** @throws TypeError if they are not plain data */
+function baseOf(roots: Roots): { readonly base: Uint8Array; readonly sizeBytes: number } {
+  const base = new ByteWriter();
+  const sizeBytes = writeExact(base, roots, noLimit, [["state", roots[0]]]);
+  return { base: base.view(), sizeBytes };
+}

@@ -1,0 +1,42 @@
+/** Refuses commands that would let the machines outgrow the quota, or the heap of their executor. */
+import { queues } from "@synod/jobs/internal";
+import { QuotaExceeded, QueueFull } from "@synod/machines/internal";
+import type { Machines } from "./machines.ts";
+
+/** Nobody repeats a timer, so timers may exceed the limit by this factor before they become dead letters. */
+export const timerShare = 1.1;
+
+export class Quota {
+  readonly #machines: Machines;
+  readonly #heapBytes: number;
+  /** What the store leaves of the cluster's quota. */
+  quotaBytes = Infinity;
+
+  constructor(machines: Machines, heapBytes: number) {
+    this.#machines = machines;
+    this.#heapBytes = heapBytes;
+  }
+
+  get #limitBytes(): number {
+    return Math.min(this.quotaBytes, this.#heapBytes);
+  }
+
+  /** @param share of the limit. @throws QueueFull, QuotaExceeded */
+  admit(machine: string, growthBytes: number, share: number): void {
+    if (growthBytes <= 0) return;
+    const { sizeBytes, loaded } = this.#machines;
+    if (sizeBytes + growthBytes <= share * this.#limitBytes || share === Infinity) return;
+    for (const each of loaded) each.needsRecount = true;
+    const isHeap = this.#heapBytes < this.quotaBytes;
+    const limit = isHeap ? "their executor's heap has room for" : "the store leaves them of the quota";
+    const remedy = isHeap ? "give Node more memory with --max-old-space-size" : "raise quotaBytes";
+    const message =
+      `machines, timers and jobs take ${mebibytes(sizeBytes)}, this call adds ${Math.ceil(growthBytes)} bytes, and ${limit} ` +
+      `${mebibytes(this.#limitBytes)}; remove data, or ${remedy}`;
+    throw machine === queues.name ? new QueueFull(message) : new QuotaExceeded(message);
+  }
+}
+
+function mebibytes(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+}

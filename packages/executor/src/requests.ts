@@ -1,0 +1,162 @@
+/** Runs the requests of clients, and the timers that are due. */
+import { encodeData, jobLimits, queues, timerQueueOf } from "@synod/jobs/internal";
+import { CallAborted, textOf, machineCallKind, readCallName, type MachineCall } from "@synod/machines/internal";
+import { beginDone, EntryHeader, messageOf, RefusalError, utf8, utf8Text } from "@synod/replica/internal";
+import { copyOf, noLimit, readValue } from "@synod/values/internal";
+import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
+import type { Commands } from "./commands.ts";
+import { writeReply } from "./journal/items.ts";
+import type { Machines, Running } from "./machines.ts";
+import { writeAnswer, writeError } from "./outcome.ts";
+import { timerShare, type Quota } from "./quota.ts";
+import { replyWith } from "./replies.ts";
+import type { Steps } from "./steps.ts";
+import { Transaction } from "./transaction.ts";
+import { commandStep, stepKind, type Step } from "./turn.ts";
+
+/** A command, the name of a machine to remove, or why the bytes are neither. */
+export type Call = MachineCall | string | DecodeError;
+
+export function isCommand(call: Call): call is MachineCall {
+  return typeof call !== "string" && !(call instanceof DecodeError);
+}
+
+export interface Request {
+  readonly header: EntryHeader;
+  readonly calls: readonly Call[];
+}
+
+/** The dispatcher has checked that it is a complete entry. */
+export function readRequest(entry: Uint8Array): Request {
+  const [header, all, one] = [new EntryHeader(), new ByteReader(entry, 4), new ByteReader(entry)];
+  header.read(all);
+  const calls: Call[] = [];
+  for (let at = header.commandsStart; at < header.commandsEnd; at = one.endOffset) {
+    one.resetWithin(all, at + 4, at + 4 + all.numbers.getUint32(at, true));
+    calls.push(readCall(one));
+  }
+  return { header, calls };
+}
+
+function readCall(call: ByteReader): Call {
+  try {
+    const kind = call.u8("kind");
+    if (kind === machineCallKind.removal) return utf8Text(call.text("machine"));
+    if (kind !== machineCallKind.command) return new RefusalError("a request for machines cannot have other commands");
+    const { machine, version, name } = readCallName(call);
+    return { machine, version, name, input: readValue(call) };
+  } catch (failure) {
+    if (failure instanceof DecodeError) return failure;
+    // Such as the SyntaxError of a malformed text.
+    return new RefusalError(messageOf(failure));
+  }
+}
+
+const maxOverdue = 2;
+
+/**
+ * The share of the quota up to which built-in commands may add data. The others must go on, because they make room. Runs under way
+ * get more than new ones, so that they can still reach their ends.
+ */
+const builtInShares: ReadonlyMap<string, number> = new Map([
+  ["add", 1],
+  ["define", 1],
+  ["startRun", 1],
+  ["signal", 1],
+  ["advance", timerShare],
+]);
+
+export interface RequestParts {
+  readonly machines: Machines;
+  readonly commands: Commands;
+  readonly steps: Steps;
+  readonly quota: Quota;
+  readonly notify: (notice: string) => void;
+}
+
+export class Requests {
+  readonly #parts: RequestParts;
+  readonly #reply = new ByteWriter();
+  /** The calls of this request that have exceeded the time limit. */
+  #overdue: MachineCall[] = [];
+
+  constructor(parts: RequestParts) {
+    this.#parts = parts;
+  }
+
+  /** Runs the calls, and adds their reply to the batch. */
+  run({ header, calls }: Request, batch: ByteWriter): void {
+    const { session, sequence, count } = header;
+    const reply = this.#reply;
+    beginDone(reply, session, sequence, count);
+    this.#overdue = [];
+    calls.forEach((call, index) => replyWith(reply, () => this.#call(call, commandStep(session, sequence, index))));
+    writeReply(batch, header, reply.view());
+  }
+
+  /** A timer that fails becomes a dead letter. */
+  runTimer(running: Running, id: number): void {
+    const { machines, commands, steps, notify } = this.#parts;
+    const { name } = running.data;
+    const { command, input } = running.data.roots[1].byId.get(id) ?? { command: "", input: undefined };
+    const withoutTimer = (): Transaction => {
+      const transaction = new Transaction();
+      transaction.timersOf(running.data).byId.delete(id);
+      return transaction;
+    };
+    let commit: () => void;
+    try {
+      commit = steps.run([stepKind.timer, crc32c(utf8(name)), id], name, command, () => {
+        const transaction = withoutTimer();
+        commands.run(transaction, running, command, copyOf(input));
+        return this.#prepare(transaction, name, command, timerShare);
+      });
+    } catch (failure) {
+      const transaction = withoutTimer();
+      const error = textOf(failure, jobLimits.errorLength);
+      const letter = { machine: name, id: String(id), data: encodeData({ command, input }, noLimit), error };
+      commands.run(transaction, machines.require({ machine: queues.name, version: 0 }), "buryTimer", letter);
+      commit = transaction.prepare(() => undefined);
+      notify(
+        `the timer ${command} of the machine ${name} failed, and is now a dead letter of the queue ${timerQueueOf(name)}: ${error}`,
+      );
+    }
+    commit();
+  }
+
+  #call(call: Call, step: Step): void {
+    const { machines, commands, steps } = this.#parts;
+    const reply = this.#reply;
+    if (call instanceof DecodeError) throw call;
+    if (typeof call === "string") return writeAnswer(reply, machines.remove(call));
+    const { machine, name, input } = call;
+    if (this.#overdue.length > 0) this.#refuseIfEndless(call);
+    const [running, start] = [machines.require(call), reply.length];
+    let commit: () => void;
+    try {
+      commit = steps.run(step, machine, name, () => {
+        const transaction = new Transaction();
+        writeAnswer(reply, commands.run(transaction, running, name, input));
+        return this.#prepare(transaction, machine, name, 1);
+      });
+    } catch (thrown) {
+      reply.truncate(start);
+      if (thrown instanceof CallAborted && thrown.reason === "time") this.#overdue.push(call);
+      return writeError(reply, thrown, running.code);
+    }
+    commit();
+  }
+
+  /** A request may have a thousand calls of one command, and each would stop all machines for the whole time limit. */
+  #refuseIfEndless({ machine, name }: MachineCall): void {
+    if (this.#overdue.filter((each) => each.machine === machine && each.name === name).length < maxOverdue) return;
+    throw new RefusalError(
+      `${name} of the machine ${machine} was not run, because ${maxOverdue} calls of it just before did not end`,
+    );
+  }
+
+  #prepare(transaction: Transaction, machine: string, command: string, share: number): () => void {
+    const allowed = machine.startsWith("synod/") ? (builtInShares.get(command) ?? Infinity) : share;
+    return transaction.prepare((growthBytes) => this.#parts.quota.admit(machine, growthBytes, allowed));
+  }
+}

@@ -1,0 +1,116 @@
+/** Tells the host which code of users runs, so that the next executor knows which step has ended this one. */
+import { CallAborted } from "@synod/machines/internal";
+import { stepKind, type Abort, type ExecutorHost, type Step } from "./turn.ts";
+
+/** An aborted query also fails for those who ask the same just afterwards, such as its subscribers. */
+const rememberedMs = 5000;
+
+/** What the calls of a machine have cost. */
+export interface Usage {
+  calls: number;
+  callMs: number;
+  aborts: number;
+}
+
+const noStep: Step = [stepKind.none, 0, 0];
+
+export class Steps {
+  readonly #host: ExecutorHost;
+  readonly #notify: (notice: string) => void;
+  #aborts: readonly Abort[] = [];
+  #forgetsAtMs = 0;
+  #present = noStep;
+  /** The aborts whose steps have failed here. */
+  readonly #met = new Set<Abort>();
+  #usage = new Map<string, Usage>();
+  /** The machine of the last steps. Reading the clock for each of them would cost a small command 4 %. */
+  #timed: { readonly machine: string; readonly usage: Usage; readonly sinceMs: number } | undefined;
+
+  constructor(host: ExecutorHost, notify: (notice: string) => void) {
+    this.#host = host;
+    this.#notify = notify;
+  }
+
+  /** Grows when a step fails that has ended an executor. */
+  get abortedCount(): number {
+    return this.#met.size;
+  }
+
+  /** Called after the last step of a turn. */
+  stopTiming(nowMs: number): void {
+    if (this.#timed !== undefined) this.#timed.usage.callMs += nowMs - this.#timed.sinceMs;
+    this.#timed = undefined;
+  }
+
+  /** By machine, since this was last called. */
+  takeUsage(): ReadonlyMap<string, Usage> {
+    const usage = this.#usage;
+    this.#usage = new Map();
+    return usage;
+  }
+
+  /** Called only before a turn. If a slow turn forgot an abort, it would run that step again, and never end. */
+  remember(aborts: readonly Abort[]): void {
+    if (aborts.length > 0) [this.#aborts, this.#forgetsAtMs] = [aborts, this.#host.nowMs() + rememberedMs];
+    else if (this.#host.nowMs() > this.#forgetsAtMs) this.#aborts = [];
+  }
+
+  /**
+   * @param call such as "bid", or "migrate"
+   * @throws CallAborted if this step has ended an executor, or runs out of stack; otherwise what `work` throws
+   */
+  run<Result>(step: Step, machine: string, call: string, work: () => Result): Result {
+    const abort = this.#aborts.length === 0 ? undefined : this.#abortOf(step);
+    if (abort !== undefined) throw this.#failureOf(abort, machine, call);
+    const outer = this.#present;
+    // A machine may begin within a command, whose time then includes that.
+    const usage = outer === noStep ? this.#time(machine) : this.#usageOf(machine);
+    usage.calls += 1;
+    this.#enter(step);
+    try {
+      return work();
+    } catch (failure) {
+      if (!(failure instanceof RangeError) || failure.message !== "Maximum call stack size exceeded") throw failure;
+      const frames = String(failure.stack).replace(/^.*\n/, "");
+      usage.aborts += 1;
+      throw new CallAborted({ machine, call, reason: "stack", detail: "it ran out of stack", frames });
+    } finally {
+      this.#enter(outer);
+    }
+  }
+
+  /** The time from now on counts for this machine. */
+  #time(machine: string): Usage {
+    if (this.#timed?.machine !== machine) {
+      const sinceMs = this.#host.nowMs();
+      this.stopTiming(sinceMs);
+      this.#timed = { machine, usage: this.#usageOf(machine), sinceMs };
+    }
+    return this.#timed.usage;
+  }
+
+  #usageOf(machine: string): Usage {
+    let usage = this.#usage.get(machine);
+    if (usage === undefined) this.#usage.set(machine, (usage = { calls: 0, callMs: 0, aborts: 0 }));
+    return usage;
+  }
+
+  #enter(step: Step): void {
+    this.#present = step;
+    this.#host.enter(step[0], step[1], step[2]);
+  }
+
+  /** Its caller has often stopped waiting, so the log gets it too. */
+  #failureOf(abort: Abort, machine: string, call: string): CallAborted {
+    const failure = new CallAborted({ machine, call, ...abort });
+    const [frame = ""] = abort.frames.trim().split("\n");
+    if (!this.#met.has(abort)) this.#notify(`${failure.message} ${frame}`.trim());
+    this.#met.add(abort);
+    this.#usageOf(machine).aborts += 1;
+    return failure;
+  }
+
+  #abortOf(step: Step): Abort | undefined {
+    return this.#aborts.find((abort) => abort.step?.every((number, index) => number === step[index]));
+  }
+}

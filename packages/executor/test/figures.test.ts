@@ -1,0 +1,55 @@
+import { defineMachine } from "@synod/machines/internal";
+import { expect, test } from "vitest";
+import { oneExecutor } from "./one-executor.ts";
+
+function start() {
+  const executor = oneExecutor(
+    defineMachine(import.meta, {
+      name: "shop",
+      version: 1,
+      initial: () => ({}),
+      commands: {
+        add: (_state, names: readonly string[], { queue }) => names.forEach((name) => queue(name).add(1)),
+        start: (_state, names: readonly string[], { workflow }) => names.forEach((name) => workflow(name).start(1)),
+        failLater: (_state, _input, { after }) => after(10).fail(),
+        fail: (): void => JSON.parse("{"),
+        slow: (): void => void (executor.clocks.steadyMs += 7),
+      },
+    }),
+  );
+  return executor;
+}
+
+const names = Array.from({ length: 150 }, (_, index) => `n${index}`);
+
+test("beyond 100 queues, those in trouble keep their names, and the others are added up", () => {
+  const { command, setTime, takeFigures } = start();
+  command("add", names);
+  command("failLater");
+  setTime(1000);
+  const { queues = [] } = takeFigures() ?? {};
+  expect(queues).toHaveLength(101);
+  expect(queues[0]).toMatchObject({ name: "synod/timers/shop", dead: 1 });
+  expect(queues.at(-1)).toEqual({ name: "", waiting: 51, delayed: 0, active: 0, dead: 0, oldestWaitingMs: 1000 });
+});
+
+test("beyond 100 workflows, the runs of the others are added up", () => {
+  const { command, takeFigures } = start();
+  command("start", names);
+  const { workflows = [] } = takeFigures() ?? {};
+  expect([workflows.length, workflows.at(-1)]).toMatchObject([101, { name: "", counts: { running: 50 } }]);
+});
+
+test("names that are the same in UTF-8 get no figures of their own", () => {
+  const { command, takeFigures } = start();
+  command("add", ["\uD800", "\uD801"]);
+  expect(takeFigures()?.queues).toMatchObject([{ name: "", waiting: 2 }]);
+});
+
+test("the time of each call is counted once", () => {
+  const { command, takeFigures } = start();
+  const callMs = () => takeFigures()?.machines.find(({ name }) => name === "shop")?.callMs;
+  command("slow");
+  command("slow");
+  expect([callMs(), callMs()]).toEqual([14, 0]);
+});

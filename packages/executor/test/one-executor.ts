@@ -1,0 +1,83 @@
+/** One machine in an executor, with synchronous calls. The test sets the time. */
+import { askedOnce, encodeCommand, encodeQuery, readOutcome, readQueryReply } from "@synod/machines/internal";
+import type { MachineDefinition } from "@synod/machines/internal";
+import { addressOf } from "@synod/protocol";
+import { numberRead, PartsReader, QueryWriter, ReplyReader, RequestWriter } from "@synod/replica/internal";
+import { ByteReader } from "@synod/wire";
+import { readItems, type ItemKind } from "../src/journal/items.ts";
+import { TestNode, type TestTurn } from "../src/test-node.ts";
+import type { Abort, Read } from "../src/turn.ts";
+
+const client = addressOf("client", 7);
+
+export function oneExecutor(definition: MachineDefinition) {
+  const { name: machine, version } = definition;
+  const clocks = { wallMs: 0, steadyMs: 0 };
+  const node = new TestNode([definition], { wallClock: () => clocks.wallMs, nowMs: () => clocks.steadyMs }, Infinity);
+  /** The kinds of all items in its batches. */
+  const items: ItemKind[] = [];
+  const turn = (
+    requests: readonly Uint8Array[] = [],
+    reads: readonly Read[] = [],
+    aborts: readonly Abort[] = [],
+  ): TestTurn => {
+    const result = node.turn({ requests, reads, aborts });
+    if (result.batch.length > 0) for (const { kind } of readItems(new PartsReader([result.batch]))) items.push(kind);
+    return result;
+  };
+  const read = (name: string, input: unknown, known = askedOnce, sequence = 1, isUrgent = false): Read => {
+    const queries = new QueryWriter();
+    queries.begin(sequence);
+    queries.add((writer) => encodeQuery(writer, { machine, version, name, input }, known));
+    const query = queries.take();
+    numberRead(query, sequence, isUrgent);
+    return { client, query };
+  };
+  const request = (name: string, input?: unknown, numbers = { session: 1, sequence: 1 }): Uint8Array => {
+    const commands = new RequestWriter();
+    commands.begin({ client, replyTo: 1, ...numbers, acknowledged: 1 });
+    commands.add((writer) => encodeCommand(writer, { machine, version, name, input }));
+    return commands.take();
+  };
+  return {
+    ...{ clocks, items, turn, read, request },
+    command: (name: string, input?: unknown): unknown => answerOf(onlyReply(turn([request(name, input)]).replies[0])),
+    query: (name: string, input?: unknown): unknown => answersOf(turn([], [read(name, input)]))[0]?.answer,
+    /** Moves both clocks, and runs the timers that are due. */
+    setTime(nowMs: number): void {
+      clocks.wallMs = clocks.steadyMs = nowMs;
+      while (turn().wakeInMs === 0);
+    },
+    takeFigures: () => node.executor.takeFigures(),
+    timers: () => node.journals.summaryOf(machine)?.timers,
+    /** Continues with a new executor that has only the journals. */
+    restart: () => node.restart([definition]),
+  };
+}
+
+/** An answer is missing if the reader knows it. */
+export function answersOf({ answers }: TestTurn): readonly { readonly id: number; readonly answer?: unknown }[] {
+  return answers.map(({ reply }) => {
+    const { id, outcome } = readQueryReply(onlyReply(reply));
+    return outcome.length === 0 ? { id } : { id, answer: answerOf(new ByteReader(outcome)) };
+  });
+}
+
+function onlyReply(bytes: Uint8Array = new Uint8Array(0)): ByteReader {
+  const replies = new ReplyReader();
+  let only = new Uint8Array(0);
+  replies.read(bytes);
+  replies.visit({
+    reply: (_, reply) => (only = reply.raw(reply.remaining, "reply").slice()),
+    refused(_, reason) {
+      throw new Error(reason);
+    },
+  });
+  return new ByteReader(only);
+}
+
+function answerOf(reply: ByteReader): unknown {
+  const outcome = readOutcome(reply);
+  if ("error" in outcome) throw outcome.error;
+  return outcome.answer;
+}

@@ -1,0 +1,28 @@
+/** The names that only Synod's own packages use. They may change in any release. */
+export { closeDeadlineOf, reporterOf, requireFunction, type CloseOptions } from "./handlers.ts";
+export { jobPages } from "./job-pages.ts";
+export {
+  infoOf,
+  Queue,
+  type AddOptions,
+  type CompletedJob,
+  type DeadLetter,
+  type Job,
+  type JobCounts,
+  type JobInfo,
+  type JobListOptions,
+  type JobState,
+  type QueueOptions,
+  type QueueWorker,
+  type WorkOptions,
+} from "./queue.ts";
+export { encodeRule, nextTime, type Rule } from "./rules.ts";
+export { ScheduleLoop } from "./schedule-loop.ts";
+export {
+  startSchedule,
+  type Schedule,
+  type ScheduledRun,
+  type ScheduleHandler,
+  type ScheduleOptions,
+} from "./schedule.ts";
+export { WorkerLoop } from "./worker-loop.ts";

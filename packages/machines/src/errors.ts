@@ -1,0 +1,56 @@
+/** The errors whose classes reach every caller. */
+import type { ErrorClasses } from "./definition.ts";
+import { FinalError } from "./final-error.ts";
+import { RunCancelled, RunNotFound, StepTimeout } from "./run-errors.ts";
+import { InvalidInput } from "./standard-schema.ts";
+
+/** A command, query or migration has not ended by itself. It has changed nothing. */
+export class CallAborted extends Error {
+  override readonly name = "CallAborted";
+  readonly _tag = "CallAborted";
+  readonly machine: string;
+  /** The name of the command or query. */
+  readonly call: string;
+  /** What it ran out of, or `exit` if it ended its thread. */
+  readonly reason: "time" | "memory" | "stack" | "exit";
+
+  constructor(cause: Pick<CallAborted, "machine" | "call" | "reason"> & Readonly<Record<"detail" | "frames", string>>) {
+    const { machine, call, reason, detail, frames } = cause;
+    super(`${call} of the machine ${machine} was aborted, and has changed nothing: ${detail}`);
+    [this.machine, this.call, this.reason] = [machine, call, reason];
+    this.stack = `${this.name}: ${this.message}\n${frames}`;
+  }
+}
+
+/** A command has changed nothing, because the machines would have outgrown the quota. */
+export class QuotaExceeded extends Error {
+  override readonly name = "QuotaExceeded";
+  readonly _tag = "QuotaExceeded";
+}
+
+/** A job was not added, because its queue or the cluster has reached a limit. */
+export class QueueFull extends Error {
+  override readonly name = "QueueFull";
+  readonly _tag = "QueueFull";
+}
+
+/** Their stacks say nothing that their messages do not. */
+export const refusals: ErrorClasses = {
+  InvalidInput,
+  QueueFull,
+  QuotaExceeded,
+  RunNotFound,
+  RunCancelled,
+  StepTimeout,
+};
+export const alwaysKnown: ErrorClasses = {
+  ...refusals,
+  CallAborted,
+  FinalError,
+  AggregateError,
+  RangeError,
+  TypeError,
+  SyntaxError,
+  ReferenceError,
+  URIError,
+};

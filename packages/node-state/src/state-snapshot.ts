@@ -1,0 +1,68 @@
+/**
+ * The snapshot of a cluster's state:
+ *
+ *     0xfffffffd u32 | 2 u32 | time integer | records bytes | journals | the store
+ *     0xfffffffd u32 | 1 u32 | earlier machines | the store        before the conversion
+ *     the store                                                    before the conversion, without machines
+ */
+import { Journals } from "@synod/executor/internal";
+import { PartsReader, partsOf } from "@synod/replica/internal";
+import { ByteWriter } from "@synod/wire";
+import { EarlierMachines } from "./migrations/earlier-machines.ts";
+import { Records } from "./records/records.ts";
+
+/** No snapshot of the store begins like this. */
+const mark = 0xfffffffd;
+const formatVersion = { earlier: 1, current: 2 } as const;
+
+/** What is replicated beside the store. */
+export type State = EarlierMachines | CurrentState;
+
+export interface CurrentState {
+  /** The time in the log, in milliseconds since 1970. */
+  nowMs: number;
+  readonly records: Records;
+  readonly journals: Journals;
+}
+
+export function writeState(state: State, store: IterableIterator<Uint8Array>): IterableIterator<Uint8Array> {
+  const isEarlier = state instanceof EarlierMachines;
+  if (isEarlier && !state.hasMachines) return store;
+  const start = new ByteWriter();
+  start.u32(mark);
+  start.u32(isEarlier ? formatVersion.earlier : formatVersion.current);
+  if (!isEarlier) {
+    start.integer(state.nowMs);
+    start.bytes(state.records.bytes());
+  }
+  const machines = (isEarlier ? state : state.journals).snapshot()[Symbol.iterator]();
+  function* parts(): Generator<Uint8Array, undefined> {
+    yield start.take();
+    yield* { [Symbol.iterator]: () => machines };
+    yield* store;
+    return undefined;
+  }
+  return partsOf(parts(), () => [machines, store].forEach((each) => each.return?.()));
+}
+
+/** `store` is the rest of the snapshot. @throws DecodeError */
+export function readState(parts: Iterable<Uint8Array>): {
+  readonly state: State;
+  readonly store: Iterable<Uint8Array>;
+} {
+  const reader = new PartsReader(parts);
+  const first = reader.raw(4, "snapshot start");
+  if (new PartsReader([first]).u32("mark") !== mark)
+    return { state: new EarlierMachines(), store: after(first, reader.rest()) };
+  const version = reader.u32("version");
+  if (version === formatVersion.earlier) return { state: EarlierMachines.read(reader), store: reader.rest() };
+  if (version !== formatVersion.current) throw reader.error("version", `at most ${formatVersion.current}`);
+  const [nowMs, records] = [reader.integer("time"), Records.read(reader.bytes("records"))];
+  return { state: { nowMs, records, journals: Journals.read(reader) }, store: reader.rest() };
+}
+
+function* after(first: Uint8Array, rest: Iterable<Uint8Array>): Generator<Uint8Array, undefined> {
+  yield first;
+  yield* rest;
+  return undefined;
+}

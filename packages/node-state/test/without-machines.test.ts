@@ -1,0 +1,27 @@
+import { queues } from "@synod/jobs/internal";
+import { Replica } from "@synod/replica";
+import { newStore, storeMachine } from "@synod/store/internal";
+import { expect, test } from "vitest";
+import { withoutMachines } from "../src/backup.ts";
+import { convertKind } from "../src/migrations/kinds.ts";
+import { StoreWithMachines } from "../src/store-with-machines.ts";
+import { activate, apply, call, job } from "./earlier-log.ts";
+
+const strip = (machine: StoreWithMachines) => () =>
+  withoutMachines([...new Replica({ machine, node: 1 }).snapshot()], storeMachine);
+
+test("a backup for another protocol may have an empty queue, but no job and no machine of the user", () => {
+  const machine = new StoreWithMachines(newStore());
+  apply(machine, (command) => command.u8(convertKind));
+  const timers = { last: 3, byId: new Map() };
+  machine.journals?.adopt(queues.name, 1, [queues.initial(), timers], 0);
+  expect(strip(machine)).not.toThrow();
+  machine.journals?.adopt("lots", 1, [{}, timers], 0);
+  expect(strip(machine)).toThrow("the state of lots");
+
+  const earlier = new StoreWithMachines(newStore());
+  apply(earlier, activate(queues.name, 0, 1));
+  expect(strip(earlier)).not.toThrow();
+  apply(earlier, call(queues.name, "add", { ...job, queue: "mails", id: "1" }));
+  expect(strip(earlier)).toThrow("the state of synod/queues");
+});

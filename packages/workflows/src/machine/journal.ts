@@ -1,0 +1,185 @@
+/**
+ * What an instance and the machine tell each other about a run. Each thing that the function asks of `run` is a step here:
+ *
+ *     ask --> open --------------------------------> settle --> an entry of the journal
+ *              |  the instance performs it, or         ^
+ *              +- its outcome arrives in the machine --+
+ *
+ * Only the instance settles steps, so the journal has the order in which the function got their outcomes.
+ */
+import { jobLimits } from "@synod/jobs/internal";
+
+export type RunState = "running" | "waiting" | "paused" | "completed" | "failed" | "cancelled";
+export type StepKind = "step" | "sleep" | "signal" | "call" | "child" | "changed" | "cancel";
+/** A `start` tells the function whether the id of its child was in use. It belongs to that child, so users do not see it. */
+export type KeyKind = StepKind | "start";
+
+export interface RunName {
+  readonly workflow: string;
+  readonly id: string;
+}
+
+export interface StepOutcome {
+  /** The encoded result or error. Empty after a sleep or a timeout. */
+  readonly value: string;
+  /** The text of the error; undefined for a result. */
+  readonly error?: string | undefined;
+  /** The name of the signal that a wait for several has taken. */
+  readonly signal?: string | undefined;
+  /** Set if the value is the output of a schema: the code that has run it, and what was sent if that differs. */
+  readonly checkedBy?: string | undefined;
+  readonly sent?: string | undefined;
+}
+
+/** What the schema of a sender has made of an input or signal. An instance with the same schema need not run it again. */
+export interface Checked {
+  readonly schema: string;
+  /** Missing if it equals what was sent. */
+  readonly output?: string | undefined;
+}
+
+export interface StoredSignal {
+  readonly name: string;
+  readonly value: string;
+  readonly checked?: Checked | undefined;
+  /** Its place among all news of its run. */
+  readonly order: number;
+}
+
+/** Times are in milliseconds since 1970. */
+export interface OpenStep {
+  readonly key: string;
+  readonly startedAt: number;
+  /** The number of failed attempts, and why the last one has failed. */
+  failures?: number | undefined;
+  lastError?: string | undefined;
+  /** When its sleep, timeout or backoff ends. */
+  until?: number | undefined;
+  /** Whether it is a wait that may take a signal now. */
+  readonly isListening?: boolean | undefined;
+  /** Whether it is a child to retry whose id is not stored. The function must ask for it again. */
+  lacksId?: boolean | undefined;
+}
+
+export interface JournalEntry extends StepOutcome, Omit<OpenStep, "until" | "isListening" | "lacksId"> {
+  readonly endedAt: number;
+}
+
+/** News of an open step. Without an outcome, its backoff has ended. */
+export interface Arrival {
+  readonly key: string;
+  readonly outcome: StepOutcome | undefined;
+  /** Set if the outcome is a signal. That is only offered, and stays stored until the instance takes it. */
+  readonly offer?: Pick<StoredSignal, "order" | "checked"> | undefined;
+}
+
+export type Ask =
+  | { readonly type: "step" }
+  | { readonly type: "sleep"; readonly durationMs: number }
+  | { readonly type: "signal"; readonly timeoutMs: number | undefined; readonly names?: readonly string[] | undefined }
+  | { readonly type: "child"; readonly id: string; readonly input: string; readonly opensStart?: boolean }
+  | {
+      readonly type: "call";
+      readonly machine: string;
+      readonly version: number;
+      readonly command: string;
+      readonly input: string;
+    };
+
+export type StepEvent = { readonly key: string } & (
+  | Ask
+  /** The function has taken a change. */
+  | { readonly type: "changed" }
+  /** It has got RunCancelled for all open steps, except those of a clean-up that was under way. */
+  | { readonly type: "cancel"; readonly spared: readonly string[] }
+  /** Without an outcome, it is the one that has arrived. */
+  | { readonly type: "settle"; readonly outcome?: StepOutcome | undefined }
+  | { readonly type: "backoff"; readonly error: string; readonly backoffMs: number }
+  /** A wait is awaited; or it has lost a race. */
+  | { readonly type: "listen" | "ignore" }
+  /** A wait takes the signal that was offered. */
+  | { readonly type: "take"; readonly order: number }
+  /** What a schema has made of the signal with this key, or of the input. */
+  | { readonly type: "output"; readonly value: string }
+);
+
+export const inputKey = "input 1 ";
+export const cancelKey = "cancel 1 ";
+
+/** A step whose error has led to the failure of a run. It is handled if the function has asked for further steps after that error. */
+export interface FailedStep {
+  readonly key: string;
+  readonly isHandled: boolean;
+  /** The id of its child. */
+  readonly child?: string | undefined;
+}
+
+/** Why an instance gives up a run. */
+export type Ending =
+  | { readonly type: "wait" }
+  /** Another instance may go on with it. */
+  | { readonly type: "leave" }
+  | { readonly type: "pause"; readonly error: string }
+  | { readonly type: "end"; readonly outcome: StepOutcome; readonly failedSteps?: readonly FailedStep[] | undefined };
+
+export interface RunReport extends RunName {
+  /** The instance's job, and its hold on that. */
+  readonly job: string;
+  readonly hold: number;
+  /** The number of reports that the instance knows to be stored. */
+  readonly revision: number;
+  readonly events: readonly StepEvent[];
+  readonly ending: Ending | undefined;
+  /** Tells the function from its other versions. */
+  readonly code: string;
+  /** Whether the instance knows that the run is being cancelled. */
+  readonly isCancelling?: boolean | undefined;
+  /** With a pause or a failure: attempts are under way, so the instance keeps the job until it leaves. */
+  readonly staysOn?: boolean | undefined;
+  /** The report follows such a one, and has only the outcomes of these attempts. */
+  readonly isLate?: boolean | undefined;
+}
+
+export interface Receipt {
+  /**
+   * `waiting`: the report is stored, and the job is done until the run has news. `over`: the job is done for another reason. `lost`: the hold
+   * has ended. `stale`: the instance must load the run. `cancelled`: it must first abort its attempts. The last three store nothing.
+   */
+  readonly status: "held" | "waiting" | "over" | "lost" | "stale" | "cancelled";
+  readonly arrivals: readonly Arrival[];
+  /** Whether the run has signals that it has not taken. */
+  readonly hasSignals?: boolean | undefined;
+}
+
+/** @param count how often the run has used this kind and name, from 1 */
+export function stepKeyOf(kind: KeyKind, name: string, count: number): string {
+  return `${kind} ${count} ${name}`;
+}
+
+export function partsOfKey(key: string): { readonly kind: KeyKind; readonly name: string; readonly count: number } {
+  const [kind, count, ...name] = key.split(" ");
+  // `stepKeyOf` has made it.
+  return { kind: kind as KeyKind, name: name.join(" "), count: Number(count) };
+}
+
+export function startKeyOf(childKey: string): string {
+  const { name, count } = partsOfKey(childKey);
+  return stepKeyOf("start", name, count);
+}
+
+/** An entry never changes, and as a string it takes a third of the memory. JSON has no line break, so the value can follow one. */
+export function encodeEntry({ key, startedAt, endedAt, value, ...rare }: JournalEntry): string {
+  const isUsual = Object.values(rare).every((each) => each === undefined);
+  return `${JSON.stringify([key, startedAt, endedAt - startedAt, isUsual ? undefined : rare])}\n${value}`;
+}
+
+export function decodeEntry(entry: string): JournalEntry {
+  const end = entry.indexOf("\n");
+  const [key, startedAt, durationMs, rare] = JSON.parse(entry.slice(0, end));
+  return { key, startedAt, endedAt: startedAt + durationMs, value: entry.slice(end + 1), ...rare };
+}
+
+/** About the bytes that a step takes in a report or an answer. */
+export function sizeOfStep(key: string, value = ""): number {
+  return 3 * key.length + value.length + jobLimits.errorLength;
+}

@@ -1,0 +1,392 @@
+/**
+ * One stay of a run on an instance: it replays the function, performs steps, and reports to the machine until the run ends or only
+ * waits. It has at most one report under way. A step begins when the report that asks for it is stored, and with it all outcomes
+ * that it may depend on.
+ */
+import { pause, run, Wait, Cancelled, Closed, CommandRefused, command, pauseMs, rethrow } from "@synod/calls/internal";
+import type { Routine, Link } from "@synod/calls/internal";
+import { decodeData, type TakenJob } from "@synod/jobs/internal";
+import { CallAborted } from "@synod/machines/internal";
+import { messageOf } from "@synod/replica/internal";
+import { cancelledError } from "../machine/cancel.ts";
+import { decodeEntry, inputKey, partsOfKey, sizeOfStep } from "../machine/journal.ts";
+import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "../machine/journal.ts";
+import { workflowLimits } from "../machine/limits.ts";
+import type { RunPage } from "../machine/reads.ts";
+import { makesRoom } from "../machine/reports.ts";
+import { workflows } from "../machine/workflows.ts";
+import { beginAttempt, type Attempt, type AttemptEnd } from "./attempt.ts";
+import { cleanUpOf, mayCleanUp } from "./clean-up.ts";
+import type { History, Replay } from "./replay.ts";
+import { performRun } from "./run.ts";
+import type { Definition } from "./types.ts";
+import { outputFor, type Sent } from "./values.ts";
+
+export type LoadedRun = Omit<RunPage, "state" | "startedAt" | "endedAt" | "job" | "next">;
+
+/** The outcome of an attempt that the machine does not have. */
+export interface Finished {
+  readonly key: string;
+  readonly outcome: StepOutcome;
+}
+
+/** `overshot`: an outcome that came with the cancel has ended a cancelled function, so that it could not get its cancel. */
+export type ExecutionEnd = Exclude<Receipt["status"], "held" | "cancelled"> | "overshot";
+
+/** What the executions of one instance share. */
+export interface Instance {
+  readonly link: Link;
+  readonly definition: Definition;
+  /** Fires when the instance begins to close. */
+  readonly closing: AbortSignal;
+  readonly newReplay: () => Replay;
+}
+
+/** The job of a run, while this instance has it. */
+export interface HeldJob extends TakenJob {
+  readonly lost: AbortSignal;
+  readonly mayStart: () => boolean;
+}
+
+const never = new AbortController().signal;
+/** A clean-up waits this long for aborted attempts, so that it does not overtake what it is to undo. */
+const defaultAbortMs = 5000;
+/** After a pause or a failure, attempts without a timeout are aborted after this time. They may wait for nothing else. */
+const lateMs = 600_000;
+
+export class Execution {
+  /** After a cancel has ended it: the results for the next execution. */
+  finished: readonly Finished[] = [];
+  readonly #instance: Instance;
+  readonly #job: HeldJob;
+  readonly #run: LoadedRun & { readonly finished: readonly Finished[] };
+  readonly #replay: Replay;
+  #revision: number;
+  /** The outcomes of attempts that the function has not got yet. */
+  readonly #ended: Finished[] = [];
+  /** The news of the last answer. The machine repeats what the function does not take of it. */
+  #news: Pick<Receipt, "arrivals" | "hasSignals"> = { arrivals: [] };
+  readonly #attempts = new Map<string, Attempt>();
+  /** The run is paused or has failed, and the instance stays only for the attempts under way. */
+  #isLate = false;
+  #stopLateTimer: (() => void) | undefined;
+  #isAlerted = false;
+  #changed = new Wait();
+
+  /** @param loaded its journal begins at the position of the replay */
+  constructor(
+    instance: Instance,
+    job: HeldJob,
+    loaded: LoadedRun & { readonly finished: readonly Finished[] },
+    replay: Replay,
+  ) {
+    this.#instance = instance;
+    this.#job = job;
+    this.#run = loaded;
+    this.#revision = loaded.revision;
+    this.#replay = replay;
+  }
+
+  get hasAttempts(): boolean {
+    return this.#attempts.size > 0;
+  }
+
+  /** The machine may have news for this run. */
+  alert(): void {
+    this.#isAlerted = true;
+    this.#changed.end();
+  }
+
+  *perform(): Routine<ExecutionEnd> {
+    const { lost } = this.#job;
+    const stop = (): void => {
+      this.#abortAttempts(lost.reason);
+      this.#changed.end();
+    };
+    lost.addEventListener("abort", stop);
+    this.#replay.onInterrupt = () => this.#changed.end();
+    try {
+      // A failed run has a job only because another instance has stayed on for its attempts.
+      if (this.#run.outcome !== undefined) this.#isLate = true;
+      else if (!(yield* this.#begin())) return "overshot";
+      for (;;) {
+        const status = yield* this.#goOn();
+        if (status === "cancelled") return yield* this.#abortForCancel();
+        if (status !== "held") return status;
+      }
+    } finally {
+      lost.removeEventListener("abort", stop);
+      this.#replay.onInterrupt = undefined;
+      this.#stopLateTimer?.();
+      if (this.hasAttempts) this.#abortAttempts(notAwaited());
+    }
+  }
+
+  /** Returns false if it has overshot a cancel. */
+  *#begin(): Routine<boolean> {
+    const replay = this.#replay;
+    const { journal, open, arrivals, signals, isCancelling } = this.#run;
+    const history = { journal: journal.map(decodeEntry), open };
+    yield* replay.position === 0 ? this.#start(replay, history) : replay.catchUp(history);
+    if (!isCancelling || replay.isCancelled || replay.ending !== undefined) {
+      this.#news = { arrivals, hasSignals: signals.length > 0 };
+      return true;
+    }
+    return yield* this.#cancel(history.journal);
+  }
+
+  *#cancel(journal: History["journal"]): Routine<boolean> {
+    const replay = this.#replay;
+    const given: Finished[] = [];
+    // These commands and steps have taken effect, so the function must know of them to undo them.
+    for (const { key, outcome } of this.#run.arrivals) {
+      if (partsOfKey(key).kind !== "call" || outcome === undefined || replay.ending !== undefined) continue;
+      given.push({ key, outcome });
+      yield* replay.receive({ key, outcome });
+    }
+    for (const { key, outcome } of this.#run.finished) {
+      if (!replay.pending.has(key) || replay.ending !== undefined) continue;
+      given.push({ key, outcome });
+      yield* replay.settle(key, outcome);
+    }
+    const { ending, pending } = replay;
+    if (ending?.type === "pause") return true;
+    const atStake =
+      ending === undefined
+        ? [...pending].filter(([, each]) => mayCleanUp(each)).map(([key]) => key)
+        : given.map(({ key }) => key);
+    const entries = [
+      ...journal,
+      ...(ending === undefined ? given : []).map(({ key, outcome }) => ({ key, ...outcome })),
+    ];
+    const cleanUp = atStake.length === 0 ? new Set() : yield* cleanUpOf(entries, (some) => this.#trial(some));
+    const spared = atStake.filter((key) => cleanUp.has(key));
+    if (ending === undefined) yield* replay.cancel(spared);
+    else if (spared.length < atStake.length) return false;
+    // The clean-up is done. Its cause is no failure of the cancelled run.
+    else replay.ending = { ...ending, failedSteps: [] };
+    return true;
+  }
+
+  *#trial(journal: History["journal"]): Routine<Replay> {
+    const trial = this.#instance.newReplay();
+    yield* this.#start(trial, { journal, open: [] });
+    return trial;
+  }
+
+  *#start(replay: Replay, history: History): Routine<void> {
+    const { definition, closing } = this.#instance;
+    const { id, token } = this.#run;
+    const input = yield* this.#input(replay);
+    if (input === undefined) return;
+    const start = { id, token, input: decodeData(input), closing };
+    yield* replay.catchUp(history, () => performRun(definition, start, replay));
+  }
+
+  /** Undefined if the schema refuses it. */
+  *#input(replay: Replay): Routine<string | undefined> {
+    const { input: schema } = this.#instance.definition;
+    const { id, input, checked, checkedBy, output } = this.#run;
+    const check = (sent: Sent): Promise<string> | undefined => schema && outputFor(schema, sent, `the run ${id}`);
+    const accepted = yield* replay.accept({ value: input, checked, checkedBy, output }, check);
+    if (accepted?.isNew === true) replay.events.push({ type: "output", key: inputKey, value: accepted.value });
+    return accepted?.value;
+  }
+
+  *#goOn(): Routine<Receipt["status"]> {
+    const replay = this.#replay;
+    yield* this.#giveOutcomes();
+    if (this.#job.lost.aborted) return "lost";
+    replay.updateListening();
+    if (!this.#isLate) replay.pauseIfStuck();
+    const events = firstPageOf(replay.events);
+    const ending = events.length < replay.events.length ? undefined : this.#ending();
+    if (events.length > 0 || ending !== undefined || this.#isAlerted) return yield* this.#report(events, ending);
+    yield (this.#changed = new Wait());
+    return "held";
+  }
+
+  *#giveOutcomes(): Routine<void> {
+    const replay = this.#replay;
+    const { arrivals, hasSignals = false } = this.#news;
+    this.#news = { arrivals: [] };
+    for (const arrival of arrivals) {
+      // A signal that is stored for a new wait may have come before the rest of this news.
+      if (replay.updateListening() && hasSignals) break;
+      // The machine offers a signal until it has heard that it is taken.
+      if (arrival.offer !== undefined && replay.events.some(({ type }) => type === "take")) break;
+      yield* replay.receive(arrival);
+    }
+    for (let next = this.#ended.shift(); next !== undefined; next = this.#ended.shift()) {
+      yield* replay.settle(next.key, next.outcome);
+    }
+  }
+
+  #ending(): Ending | undefined {
+    const { ending, pending, events } = this.#replay;
+    if (!this.#isLate && ending !== undefined) return ending;
+    if (this.hasAttempts) return undefined;
+    if (this.#isLate) return { type: "leave" };
+    const isIdle = pending.values().every(({ isWaiting }) => isWaiting);
+    // The outcome of a call comes at once, so a loop of calls would never wait.
+    const isBusy = !isIdle || events.some(({ type }) => type === "call");
+    if (isBusy && this.#instance.closing.aborted) return { type: "leave" };
+    return isIdle ? { type: "wait" } : undefined;
+  }
+
+  *#report(events: readonly StepEvent[], ending: Ending | undefined): Routine<Receipt["status"]> {
+    const { link, definition } = this.#instance;
+    const { id: job, hold, lost } = this.#job;
+    const place = { workflow: definition.name, id: this.#run.id, job, revision: this.#revision };
+    const report: RunReport = {
+      ...place,
+      hold,
+      events,
+      ending,
+      code: definition.code,
+      ...(this.#run.isCancelling && { isCancelling: true }),
+      ...(ending !== undefined && this.hasAttempts && { staysOn: true }),
+      ...(this.#isLate && { isLate: true }),
+    };
+    // The instance must learn that a call was aborted, even if it has lost the run by then.
+    const signal = events.some(({ type }) => type === "call") ? never : lost;
+    let receipt: Receipt;
+    this.#isAlerted = false;
+    try {
+      receipt = yield* command(link, workflows, makesRoom(report) ? "finish" : "advance", report, signal);
+    } catch (failure) {
+      if (failure instanceof CallAborted && lost.aborted) {
+        yield* command(link, workflows, "pauseAborted", { ...place, error: failure.message }, never);
+        this.#tell({ type: "pause", error: failure.message });
+      }
+      return yield* this.#recover(failure);
+    }
+    const { status } = receipt;
+    if (status === "over" || status === "held") this.#tell(ending);
+    if (status === "held" || status === "waiting") this.#replay.confirm(events);
+    if (status !== "held") return status;
+    this.#revision += 1;
+    this.#news = receipt;
+    if (report.staysOn === true) this.#stayOn();
+    for (const { type, key } of events) if (type === "step") this.#attempt(key);
+    return "held";
+  }
+
+  /** The report is sent again. If it was stored after all, its revision is stale then. */
+  *#recover(failure: unknown): Routine<Receipt["status"]> {
+    const { link, definition } = this.#instance;
+    if (this.#job.lost.aborted || failure instanceof Closed) return "lost";
+    this.#isAlerted = true;
+    if (isLasting(failure) && this.#replay.ending?.type !== "pause") this.#replay.pause(messageOf(failure));
+    else {
+      definition.onError(failure, { id: this.#run.id });
+      yield* pause(link, pauseMs, this.#job.lost);
+    }
+    return "held";
+  }
+
+  #attempt(key: string): void {
+    const { link, definition, closing } = this.#instance;
+    const pending = this.#replay.pending.get(key);
+    if (pending?.code === undefined || this.#replay.ending !== undefined || this.#job.lost.aborted) return;
+    if (closing.aborted && !(pending.code.isLate && this.hasAttempts)) return;
+    const place = {
+      workflow: definition.name,
+      id: this.#run.id,
+      key,
+      attempt: pending.failures + 1,
+      errors: definition.errors,
+      time: link.time,
+      mayStart: this.#job.mayStart,
+    };
+    const ended = (event: AttemptEnd): void => {
+      this.#attempts.delete(key);
+      if (event.type === "settle") this.#ended.push(event);
+      else {
+        pending.failures = place.attempt;
+        pending.isWaiting = true;
+        this.#replay.events.push(event);
+      }
+      this.#changed.end();
+    };
+    this.#attempts.set(key, beginAttempt(pending.code, place, ended));
+  }
+
+  #stayOn(): void {
+    this.#isLate = true;
+    this.#stopLateTimer = this.#instance.link.time.every(lateMs, () => {
+      for (const [key, { hasTimeout, abort }] of [...this.#attempts]) {
+        if (hasTimeout) continue;
+        this.#attempts.delete(key);
+        abort(notAwaited());
+      }
+      this.#changed.end();
+    });
+  }
+
+  /** The run is then loaded again, with its cancel. */
+  *#abortForCancel(): Routine<"stale"> {
+    const { link, definition } = this.#instance;
+    const { abortMs = defaultAbortMs } = link;
+    const attempts = [...this.#attempts.values()];
+    const reason = cancelledError({ workflow: definition.name, id: this.#run.id });
+    for (const { interrupt } of attempts) interrupt(reason);
+    if (attempts.length > 0 && abortMs > 0) {
+      const returned = new AbortController();
+      run(allReturned(attempts), () => returned.abort(), rethrow);
+      yield* pause(link, abortMs, AbortSignal.any([returned.signal, this.#job.lost]));
+    }
+    const unstored = this.#replay.events.flatMap((event) =>
+      event.type === "settle" && event.outcome !== undefined ? { key: event.key, outcome: event.outcome } : [],
+    );
+    this.finished = [...unstored, ...this.#ended].filter(({ outcome }) => outcome.error === undefined);
+    return "stale";
+  }
+
+  #abortAttempts(reason: unknown): void {
+    for (const { abort } of this.#attempts.values()) abort(reason);
+    this.#attempts.clear();
+  }
+
+  #tell(ending: Ending | undefined): void {
+    const { onError } = this.#instance.definition;
+    const { id, error } = this.#run;
+    const { mistake } = this.#replay;
+    if (ending?.type === "end" && mistake !== undefined) onError(mistake.error, { id });
+    else if (ending?.type === "pause" && (error === undefined || !ending.error.startsWith(error))) {
+      onError(new Error(`the run ${id} is paused: ${ending.error}`), { id });
+    }
+  }
+}
+
+function* allReturned(attempts: readonly Attempt[]): Routine<void> {
+  for (const { returned } of attempts) yield returned;
+}
+
+function notAwaited(): Cancelled {
+  return new Cancelled({ reason: "the run no longer waits for this step" });
+}
+
+/** Whether the same report would fail again, as with a call of a machine that the nodes lack, or that does not end. */
+function isLasting(failure: unknown): boolean {
+  if (failure instanceof CommandRefused) return failure.outcome === "refused";
+  return failure instanceof CallAborted || failure instanceof TypeError || failure instanceof RangeError;
+}
+
+function firstPageOf(events: readonly StepEvent[]): StepEvent[] {
+  const page: StepEvent[] = [];
+  let sizeBytes = 0;
+  for (const event of events) {
+    page.push(event);
+    sizeBytes += sizeOfStep(event.key, contentOf(event));
+    if (sizeBytes >= workflowLimits.pageBytes) break;
+  }
+  return page;
+}
+
+function contentOf(event: StepEvent): string | undefined {
+  if (event.type === "call" || event.type === "child") return event.input;
+  if (event.type === "signal") return event.names?.join();
+  if (event.type === "output") return event.value;
+  return event.type === "settle" ? event.outcome?.value : undefined;
+}

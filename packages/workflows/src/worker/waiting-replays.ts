@@ -1,0 +1,37 @@
+/** Keeps the functions of long runs while they wait. Otherwise a loop of n sleeps would replay its journal n times. */
+import type { Link } from "@synod/calls/internal";
+import type { Replay } from "./replay.ts";
+
+/** Shorter journals replay quickly, and their runs must not displace the long ones. */
+const minEntries = 16;
+
+export class WaitingReplays {
+  readonly #link: Link;
+  readonly #maxRuns: number;
+  /** By the tokens of their runs, beginning with the one that has waited longest. */
+  readonly #kept = new Map<string, { readonly replay: Replay; readonly generation: number | undefined }>();
+
+  constructor(link: Link, maxRuns: number) {
+    this.#link = link;
+    this.#maxRuns = maxRuns;
+  }
+
+  /** The machine must have stored all its events. */
+  keep(token: string, replay: Replay): void {
+    if (replay.position < minEntries) return;
+    this.#kept.set(token, { replay, generation: this.#link.generation?.() });
+    const [oldest = ""] = this.#kept.keys();
+    if (this.#kept.size > this.#maxRuns) this.#kept.delete(oldest);
+  }
+
+  /** After a restore, the run may have another journal than the function has got. */
+  take(token: string): Replay | undefined {
+    const kept = this.#kept.get(token);
+    this.#kept.delete(token);
+    return kept?.replay.isSettled && kept.generation === this.#link.generation?.() ? kept.replay : undefined;
+  }
+
+  clear(): void {
+    this.#kept.clear();
+  }
+}

@@ -1,0 +1,286 @@
+/** A workflow as programs use it. */
+import {
+  queryOptions,
+  requireKnown,
+  signalOption,
+  leavable,
+  promiseOf,
+  resultOf,
+  requireWanted,
+  Cancelled,
+  Closed,
+} from "@synod/calls/internal";
+import type { CallOptions, QueryOptions, Known, ClientOf } from "@synod/calls/internal";
+import { decodeData } from "@synod/jobs/internal";
+import { closeDeadlineOf, reporterOf, requireFunction, type CloseOptions } from "@synod/jobs/internal/worker";
+import { requireText, requireWhole, type StandardSchema } from "@synod/machines/internal";
+import { randomUUID } from "node:crypto";
+import { decodeEntry, partsOfKey } from "../machine/journal.ts";
+import type { JournalEntry, OpenStep, RunName, RunState, StepKind } from "../machine/journal.ts";
+import { defaultKeepMs, encodeSignal, encodeValue, workflowLimits } from "../machine/limits.ts";
+import type { RunList, RunSummary } from "../machine/reads.ts";
+import type { workflows } from "../machine/workflows.ts";
+import { loadRun } from "./load.ts";
+import type { Definition, InputAnd, Run, SignalSchemas, StartedRun, WorkflowOptions } from "./types.ts";
+import { check, codeOf, schemaOfSignal, valueOf } from "./values.ts";
+
+export interface StartOptions extends CallOptions {
+  /** Nothing is started if the workflow has a run with this id. So a call with an id can be repeated after a timeout. */
+  readonly id?: string | undefined;
+}
+
+export interface CancelOptions extends CallOptions {
+  /** Ends the run and its children at once. Their functions do not go on, so no `catch` or `finally` runs. */
+  readonly force?: boolean | undefined;
+}
+
+/** Times are in milliseconds since 1970. */
+export interface StepStatus {
+  readonly kind: StepKind;
+  /** Empty for a sleep or a cancel, `machine.command` for a call, and the workflow for a child. */
+  readonly name: string;
+  readonly attempts: number;
+  /** Why its last failed attempt has failed. */
+  readonly error: string | undefined;
+  /** Whether it has ended with that error. */
+  readonly isFailed: boolean;
+  /** Whether it is a wait that has ended without its signal. */
+  readonly isTimedOut: boolean;
+  readonly startedAt: number;
+  readonly endedAt: number | undefined;
+  /** When its sleep, timeout or backoff ends. */
+  readonly until: number | undefined;
+}
+
+export interface RunStatus<Input = unknown, Result = unknown> extends RunSummary {
+  readonly input: Input;
+  /** Undefined unless it is completed. */
+  readonly result: Result | undefined;
+  /** The steps that have ended, in that order. */
+  readonly steps: readonly StepStatus[];
+  /** The steps that have not. A wait that is over is in neither list until an instance has continued the run. */
+  readonly waitsFor: readonly StepStatus[];
+  /** The names of the signals that it has got and not taken, beginning with the oldest. */
+  readonly signals: readonly string[];
+}
+
+export interface RunListOptions extends QueryOptions {
+  /** All states by default. */
+  readonly state?: RunState | undefined;
+  readonly isNewestFirst?: boolean | undefined;
+  /** Leaves out the runs that have started after this time, in milliseconds since 1970. */
+  readonly startedUntil?: number | undefined;
+}
+
+export interface WorkflowOf {
+  /** Defines a workflow. This instance works on its runs until the workflow or the cluster is closed. */
+  <Data, Result, Input = Data, Signals extends SignalSchemas = SignalSchemas>(
+    name: string,
+    perform: (run: Run<Signals>, input: Data) => Result,
+    options?: WorkflowOptions<Data, Input, Signals>,
+  ): Workflow<Input, Awaited<Result>, Signals>;
+  /** `workflow<typeof checkout>("checkout")` only starts, signals and awaits runs. */
+  <Defined extends { readonly name: string } = Workflow>(name: string): Defined;
+}
+
+type SignalInput<Schema> = Schema extends StandardSchema<infer Input, unknown> ? Input : never;
+
+const states: readonly RunState[] = ["running", "waiting", "paused", "completed", "failed", "cancelled"];
+const knownOptions: Known<WorkflowOptions> = {
+  concurrency: true,
+  input: true,
+  signals: true,
+  errors: true,
+  keepMs: true,
+  onError: true,
+};
+
+/** @throws TypeError, RangeError */
+export function definitionOf(name: string, perform: Definition["perform"], options: WorkflowOptions = {}): Definition {
+  requireFunction("workflow", perform);
+  requireKnown("workflow", options, knownOptions);
+  const { concurrency = 100, keepMs = defaultKeepMs, input, signals, errors } = options;
+  requireWhole("concurrency", concurrency, 1, 10_000);
+  // Those who wait for a result must have time to read it.
+  requireWhole("keepMs", keepMs, 1000);
+  for (const [each, value] of Object.entries(errors ?? {})) requireFunction(`errors.${each}`, value);
+  for (const [each, schema] of [...Object.entries(signals ?? {}), ...(input ? [["input", input] as const] : [])]) {
+    if (typeof schema?.["~standard"]?.validate === "function") continue;
+    throw new TypeError(`${each}: expected a Standard Schema; for Effect, use Schema.toStandardSchemaV1`);
+  }
+  const onError = reporterOf(`the workflow ${name}`, options.onError);
+  const code = codeOf(perform, [input, ...Object.values(signals ?? {})]);
+  return { name, perform, code, input, signals, errors, concurrency, keepMs, onError };
+}
+
+/** The key of a method that only the engine for Effect uses. */
+export const lastResult = Symbol("lastResult");
+
+export class Workflow<
+  Input = unknown,
+  Result = unknown,
+  Signals extends SignalSchemas = SignalSchemas,
+> implements AsyncDisposable {
+  readonly name: string;
+  readonly #client: ClientOf<typeof workflows>;
+  readonly #definition: Definition | undefined;
+  readonly #close: ((deadlineMs: number) => Promise<void>) | undefined;
+
+  constructor(
+    client: ClientOf<typeof workflows>,
+    name: string,
+    definition?: Definition,
+    close?: (deadlineMs: number) => Promise<void>,
+  ) {
+    this.name = name;
+    this.#client = client;
+    this.#definition = definition;
+    this.#close = close;
+  }
+
+  /** Resolves when the run is stored. Rejects with InvalidInput, QuotaExceeded, or as clients do. */
+  async start(...[value, options = {}]: InputAnd<Input, StartOptions>): Promise<StartedRun<Result>> {
+    requireKnown("start", options, { id: true, deadlineMs: true, signal: true });
+    const { id = randomUUID(), ...call } = options;
+    const run = { ...this.#named(id), input: encodeValue("the input of a run", value) };
+    const schema = this.#definition?.input;
+    const checking = schema && check(schema, run.input, `the workflow ${this.name}`);
+    // Only an asynchronous schema is awaited, so that runs are stored in the order of the calls.
+    const checked = checking instanceof Promise ? await checking : checking;
+    const isStarted = await this.#client.startRun(checked === undefined ? run : { ...run, checked }, call);
+    return { id, isDuplicate: !isStarted, result: () => this.result(id) };
+  }
+
+  /**
+   * Sends a value to the run's `waitFor`, also before it waits; `true` by default. Resolves with false if the run is completed or
+   * cancelled, and rejects with RunNotFound if there is none.
+   */
+  async signal<Name extends keyof Signals & string>(
+    id: string,
+    name: Name,
+    ...[given, options]: InputAnd<SignalInput<Signals[Name]>, CallOptions>
+  ): Promise<boolean> {
+    requireText("signal", name);
+    const signal = { ...this.#named(id), name, value: encodeSignal(name, given) };
+    const schema = schemaOfSignal(this.#definition?.signals, name);
+    const checking = schema && check(schema, signal.value, `the signal ${name}`);
+    const checked = checking instanceof Promise ? await checking : checking;
+    return this.#client.signal({ ...signal, checked }, options);
+  }
+
+  /** Waits for the end of a run, also while it is paused or nodes fail. Rejects with its error, RunCancelled or RunNotFound. */
+  async result(id: string, options?: Pick<CallOptions, "signal">): Promise<Result> {
+    requireKnown("result", options, signalOption);
+    for await (const outcome of this.#client.outcome.subscribe(this.#named(id), options)) {
+      // The function has returned this type.
+      if (outcome !== undefined) return valueOf(outcome, this.#definition?.errors) as Result;
+    }
+    throw options?.signal?.aborted ? new Cancelled({ reason: options.signal.reason }) : new Closed();
+  }
+
+  /** Resolves with undefined if there is no such run. */
+  async get(id: string, options?: QueryOptions): Promise<RunStatus<Input, Result> | undefined> {
+    const name = this.#named(id);
+    const run = await promiseOf(loadRun((from) => resultOf(this.#client.read({ ...name, from }, options))));
+    if (run === undefined) return undefined;
+    const { state, startedAt, endedAt, error, outcome, signals } = run;
+    // `start` and the function have stored these types.
+    const input = decodeData(run.input) as Input;
+    const result = state === "completed" && outcome !== undefined ? (valueOf(outcome) as Result) : undefined;
+    const steps = run.journal.map(decodeEntry).flatMap(statusOf);
+    const arrived = new Set(run.arrivals.flatMap((arrival) => (arrival.outcome === undefined ? [] : arrival.key)));
+    const waitsFor = run.open.filter(({ key }) => !arrived.has(key)).flatMap(statusOf);
+    return { id, state, startedAt, endedAt, error, input, result, steps, waitsFor, signals };
+  }
+
+  /** The runs in one state or in all, by default beginning with the oldest. It reads them in pages, and lists none twice. */
+  list(options: RunListOptions = {}): AsyncGenerator<RunSummary, void> {
+    requireKnown("list", options, { ...queryOptions, state: true, isNewestFirst: true, startedUntil: true });
+    const { state, isNewestFirst, startedUntil, ...query } = options;
+    if (startedUntil !== undefined) requireWhole("startedUntil", startedUntil, 0, Number.MAX_SAFE_INTEGER);
+    if (state !== undefined && !states.includes(state)) {
+      throw new RangeError(`state: expected one of ${states.join(", ")}, got ${state}`);
+    }
+    const wanted = { states: state === undefined ? states : [state], isNewestFirst, startedUntil };
+    return leavable((signal) => this.#list(wanted, { ...query, signal }), query.signal);
+  }
+
+  /** The number of runs in each state. */
+  counts(options?: QueryOptions): Promise<Readonly<Record<RunState, number>>> {
+    return this.#client.counts(this.name, options);
+  }
+
+  /**
+   * Fires the signals of the run's steps, and throws RunCancelled where its function waits, so that it can clean up. The same goes
+   * for its children. Resolves with false if there is no run under way, or if it is cleaning up already.
+   */
+  async cancel(id: string, options: CancelOptions = {}): Promise<boolean> {
+    requireKnown("cancel", options, { force: true, deadlineMs: true, signal: true });
+    const { force = false, ...call } = options;
+    if (typeof force !== "boolean") throw new TypeError(`force: expected true or false, got ${typeof force}`);
+    return this.#client.cancel({ ...this.#named(id), force }, call);
+  }
+
+  /**
+   * Continues a failed run, and repeats the steps and children that have led to its failure. It also tries a paused run, and ends a
+   * backoff. Resolves with false for other runs. Rejects with the reason if that cannot help, as after a compensation.
+   */
+  async retry(id: string, options?: CallOptions): Promise<boolean> {
+    return this.#client.retry(this.#named(id), options);
+  }
+
+  /** Deletes a run that has ended, and frees its id. Resolves with false if there is none, or if it is under way. */
+  async remove(id: string, options?: CallOptions): Promise<boolean> {
+    return this.#client.remove(this.#named(id), options);
+  }
+
+  /** This instance takes no more runs, and begins no more steps. It waits for the steps under way, and hands their runs over. */
+  async close(options?: CloseOptions): Promise<void> {
+    const deadlineMs = closeDeadlineOf(options);
+    await this.#close?.(deadlineMs);
+  }
+
+  /** @hidden The result of the last step with this name that has succeeded. */
+  async [lastResult](id: string, step: string, options?: QueryOptions): Promise<unknown> {
+    const name = this.#named(id);
+    const run = await promiseOf(loadRun((from) => resultOf(this.#client.read({ ...name, from }, options))));
+    const last = run?.journal.map(decodeEntry).findLast(({ key, error }) => {
+      const parts = partsOfKey(key);
+      return parts.kind === "step" && parts.name === step && error === undefined;
+    });
+    return last && valueOf(last);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #named(id: string): RunName {
+    requireText("id", id, workflowLimits.idLength);
+    return { workflow: this.name, id };
+  }
+
+  async *#list(
+    wanted: Pick<RunListOptions, "isNewestFirst" | "startedUntil"> & { readonly states: readonly RunState[] },
+    options: QueryOptions & { signal: AbortSignal },
+  ): AsyncGenerator<RunSummary, void> {
+    let from: number | undefined;
+    do {
+      const page: RunList = await this.#client.list({ workflow: this.name, ...wanted, from }, options);
+      for (const run of page.runs) {
+        requireWanted(options.signal);
+        yield run;
+      }
+      from = page.next;
+    } while (from !== undefined);
+  }
+}
+
+function statusOf(step: Partial<JournalEntry & OpenStep> & Omit<OpenStep, "until">): StepStatus | [] {
+  const { key, failures = 0, lastError, error = lastError, startedAt, endedAt, until } = step;
+  const { kind, name } = partsOfKey(key);
+  if (kind === "start") return [];
+  const isInBackoff = kind === "step" && until !== undefined;
+  const ending = { isFailed: step.error !== undefined, isTimedOut: kind === "signal" && step.value === "" };
+  return { kind, name, attempts: failures + (isInBackoff ? 0 : 1), error, ...ending, startedAt, endedAt, until };
+}
