@@ -48,7 +48,8 @@ async function callsOfOne(what: string, call: () => Promise<unknown>): Promise<n
   return callsOf(what, called, times);
 }
 
-const [ofPut, ofRead] = [await callsOfOne("put", put), await callsOfOne("read", read)];
+const ofPut = await callsOfOne("put", put);
+const ofRead = await callsOfOne("read", read);
 
 const stream = client.open("/etcdserverpb.Watch/Watch");
 const chunks: AsyncIterator<Buffer> = stream[Symbol.asyncIterator]();
@@ -58,7 +59,10 @@ async function hearAll(): Promise<void> {
   for (let heard = 0; heard < watchers;) {
     const end = bytes.length < 5 ? Infinity : 5 + bytes.readUInt32BE(1);
     if (end > bytes.length) bytes = Buffer.concat([bytes, (await chunks.next()).value]);
-    else [bytes, heard] = [bytes.subarray(end), heard + 1];
+    else {
+      bytes = bytes.subarray(end);
+      heard = heard + 1;
+    }
   }
 }
 for (let index = 0; index < watchers; index++) stream.write(encodeFrame(WatchRequest, { create_request: { key } }));

@@ -14,7 +14,9 @@ function historiesOf(...events: readonly ObjectEvent[]): Histories {
   return histories;
 }
 
-const [added, modified, deleted] = [event("ADDED", "a", 1), event("MODIFIED", "a", 2), event("DELETED", "a", 3)];
+const added = event("ADDED", "a", 1);
+const modified = event("MODIFIED", "a", 2);
+const deleted = event("DELETED", "a", 3);
 const acknowledged = historiesOf(added, modified, deleted);
 
 test.each([
@@ -30,7 +32,8 @@ test.each([
 
 test("a list is refused that lacks an object, has an old one, or one that was deleted", () => {
   const held = historiesOf(added, modified, event("ADDED", "b", 4), event("ADDED", "c", 5), event("DELETED", "c", 6));
-  const [a, b] = [modified.object, event("ADDED", "b", 4).object];
+  const a = modified.object;
+  const b = event("ADDED", "b", 4).object;
   expect(held.differenceFrom([a, b])).toBeUndefined();
   expect(held.differenceFrom([a])).toBe("1 objects are not listed, such as b");
   expect(held.differenceFrom([a], (name) => name === "b")).toBeUndefined();

@@ -117,7 +117,8 @@ test("the protocol has no clock, timer or randomness of its own", () => {
 });
 
 test("sources may not use existsSync or a global timer, and tests are linted with their types", () => {
-  const [source, aTest] = [entryOf("client"), "packages/client/test/a.test.ts"];
+  const source = entryOf("client");
+  const aTest = "packages/client/test/a.test.ts";
   const broken = lint({
     [source]: [
       'export { existsSync } from "node:fs";',

@@ -46,7 +46,8 @@ const provider = createServer(({ url = "/", headers }, response) => {
     instances[Number(index)]?.child.kill("SIGKILL");
   } else response.end(() => provider.emit(action));
 }).listen(providerPort, "127.0.0.1");
-const [charged, shipped] = [once(provider, "charge"), once(provider, "ship")];
+const charged = once(provider, "charge");
+const shipped = once(provider, "ship");
 
 await Promise.all(instances.map(({ started }) => started));
 // This instance may be the one that dies, so there may be no answer.

@@ -126,7 +126,8 @@ async function measure(): Promise<readonly string[]> {
   for (const node of [1, 2, 3]) rmSync(join(folder, `D/node${node}/data`), { recursive: true });
   const restored = await synod("backup", "restore", "--dir", "D", ...backupFlags);
   const count = await withNodes([], ({ client }) => client.count("key/", { deadlineMs }));
-  const [[plain], [first]] = [without, withBackup];
+  const [plain] = without;
+  const [first] = withBackup;
   if (count !== keys || !plain || !first) throw new Error(`the restored cluster has ${count} of ${keys} keys`);
   const [before, after] = [without, withBackup].map((runs) => withSpread(runs.map(({ rate }) => rate)));
   return [

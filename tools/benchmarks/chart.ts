@@ -7,13 +7,18 @@ export interface Bar {
   readonly isMarked?: boolean;
 }
 
-const [labelWidth, barsWidth, rowHeight, titleHeight, margin] = [250, 440, 22, 34, 12];
+const labelWidth = 250;
+const barsWidth = 440;
+const rowHeight = 22;
+const titleHeight = 34;
+const margin = 12;
 
 /** @param line a value at which a vertical line is drawn */
 export function barChart(title: string, bars: readonly Bar[], line?: number): string {
   const max = Math.max(line ?? 0, ...bars.map(({ value }) => value));
   const x = (value: number): number => labelWidth + Math.round((barsWidth * value) / max);
-  const [width, height] = [labelWidth + barsWidth + 2 * margin, titleHeight + rowHeight * bars.length + margin];
+  const width = labelWidth + barsWidth + 2 * margin;
+  const height = titleHeight + rowHeight * bars.length + margin;
   const rows = bars.flatMap(({ label, value, isMarked }, index) => {
     const y = titleHeight + rowHeight * index;
     const color = isMarked === true ? "#d97706" : "#2563eb";

@@ -54,7 +54,8 @@ async function inRedis(accounts: number): Promise<number> {
     run("redis-cli", "eval", open, "0", String(accounts));
     // The replicas follow, and all three rewrite their logs.
     await setTimeout(8000);
-    const [script, before] = [run("redis-cli", "script", "load", transfer), serverSeconds({ servers }) ?? NaN];
+    const script = run("redis-cli", "script", "load", transfer);
+    const before = serverSeconds({ servers }) ?? NaN;
     const load = ["-c", "16", "-P", "64", "-n", String(transfers), "-r", String(accounts), "-q"];
     run("redis-benchmark", ...load, "evalsha", script, "2", "a__rand_int__", "a__rand_int__");
     await setTimeout(1000);

@@ -11,7 +11,8 @@ export async function allProtocols(): Promise<readonly string[]> {
   const measure = (clients: number, seconds: number) =>
     inTurns(names, (name) => bench<BenchReport>(`--protocol=${name}`, `--clients=${clients}`, `--seconds=${seconds}`));
   // In a shorter run with many clients, much of the time goes into compiling.
-  const [alone, together] = [await measure(1, 1), await measure(512, 5)];
+  const alone = await measure(1, 1);
+  const together = await measure(512, 5);
   const rows = names.map((name, index) => {
     const [one = [], many = []] = [alone[index], together[index]];
     return [

@@ -38,7 +38,8 @@ export async function withServers<Result>(
 ): Promise<Result> {
   const folder = mkdtempSync(join(scratch, "servers-"));
   const places = (await freePorts(6)).map((port) => `127.0.0.1:${port}`);
-  const [endpoints, peers] = [places.slice(0, 3), places.slice(3)];
+  const endpoints = places.slice(0, 3);
+  const peers = places.slice(3);
   const servers =
     store === "etcd" ? etcdMembers(folder, endpoints, peers) : await synodNodes(folder, endpoints, peers, flags);
   try {

@@ -54,7 +54,8 @@ async function inDbos(folder: string, url: string): Promise<Service> {
 
 /** The duration of each run, in milliseconds. */
 async function load({ runOnce }: Service, count: number, seconds: number): Promise<readonly number[]> {
-  const [durations, until] = [[] as number[], performance.now() + 1000 * seconds];
+  const durations = [] as number[];
+  const until = performance.now() + 1000 * seconds;
   const call = async (): Promise<void> => {
     for (let from = performance.now(); from < until; from = performance.now()) {
       await runOnce();

@@ -30,7 +30,8 @@ export interface ApiServerOptions {
 /** Returns the path of the program. A later build takes some seconds. */
 export function buildApiServer(): string {
   mkdirSync(cache, { recursive: true });
-  const [modules, program] = [join(cache, "go.mod"), join(cache, "kube-apiserver")];
+  const modules = join(cache, "go.mod");
+  const program = join(cache, "kube-apiserver");
   // Go writes the versions of all other modules into this copy.
   copyFileSync(join(import.meta.dirname, "go.mod"), modules);
   const words = ["build", "-trimpath", "-mod=mod", `-modfile=${modules}`, "-ldflags=-s -w", "-o", program, "."];

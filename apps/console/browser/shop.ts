@@ -18,7 +18,9 @@ export const root = join(import.meta.dirname, "../../..");
 export async function openShop(statusOf: (path: string) => number) {
   const dir = await mkdtemp(join(tmpdir(), "synod-console-"));
   const [providerPort, shopPort, peerPort] = await freePorts(3);
-  const [peer, secret, readerToken] = [`127.0.0.1:${peerPort}`, randomUUID(), randomUUID()];
+  const peer = `127.0.0.1:${peerPort}`;
+  const secret = randomUUID();
+  const readerToken = randomUUID();
   const provider = createServer(({ url = "/" }, response) => response.writeHead(statusOf(url)).end());
   provider.listen(providerPort, "127.0.0.1");
 

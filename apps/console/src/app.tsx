@@ -65,7 +65,8 @@ export function App(): JSX.Element {
 function useArrival(): void {
   const isFirst = useRef(true);
   useLayoutEffect(() => {
-    [asked.value, notice.value] = [undefined, ""];
+    asked.value = undefined;
+    notice.value = "";
     if (!isFirst.current) document.querySelector("h1")?.focus();
     isFirst.current = false;
   }, [address.value]);

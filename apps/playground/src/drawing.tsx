@@ -25,8 +25,10 @@ export function Lines({ film, rows, last }: { readonly film: Film; readonly rows
           const { at, from, to, arrives = at + 1, lost } = message;
           if (at > last) return null;
           const part = lost === undefined || lost === "down" ? 1 : 0.6;
-          const [x1, x2] = [laneOf(from), laneOf(from) + (laneOf(to) - laneOf(from)) * part];
-          const [y1, y2] = [rows.yOf(at), rows.yOf(at) + (rows.yOf(arrives) - rows.yOf(at)) * part];
+          const x1 = laneOf(from);
+          const x2 = laneOf(from) + (laneOf(to) - laneOf(from)) * part;
+          const y1 = rows.yOf(at);
+          const y2 = rows.yOf(at) + (rows.yOf(arrives) - rows.yOf(at)) * part;
           return (
             <g key={index} class={phaseOf(message)}>
               <line x1={x1} y1={y1} x2={x2} y2={y2} />

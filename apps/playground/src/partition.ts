@@ -55,7 +55,8 @@ export function bandsOf(layout: Layout, nodes: readonly number[], cutLinks: read
   const { stride, isNarrow, head, em, width, height, bandFrom } = layout;
   const gap = 0.3 * em;
   return (runs.some(isWhole) ? runs.filter(isWhole) : runs).map(({ first, last }) => {
-    const [from, length] = [first * stride.across + gap, (last - first + 1) * stride.across - 2 * gap];
+    const from = first * stride.across + gap;
+    const length = (last - first + 1) * stride.across - 2 * gap;
     return isNarrow
       ? { x: from, y: bandFrom, width: length, height: height - bandFrom }
       : { x: bandFrom, y: head + from, width: width - bandFrom, height: length };

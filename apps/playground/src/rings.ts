@@ -48,7 +48,8 @@ function rounded(corners: readonly Place[], radius: number): string {
   const parts = corners.map((corner, index) => {
     const before = corners.at(index - 1) ?? corner;
     const after = corners[(index + 1) % corners.length] ?? corner;
-    const [start, end] = [towards(corner, before, radius), towards(corner, after, radius)];
+    const start = towards(corner, before, radius);
+    const end = towards(corner, after, radius);
     return `${index === 0 ? "M" : "L"}${start.x} ${start.y}Q${corner.x} ${corner.y} ${end.x} ${end.y}`;
   });
   return `${parts.join("")}Z`;

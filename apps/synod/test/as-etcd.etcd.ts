@@ -120,7 +120,9 @@ class ControlPlane {
 test("kubeadm grows a cluster with a learner; members are wiped, moved, removed and lost", { timeout }, async () => {
   const plane = new ControlPlane(await freePorts(15));
   const { members } = plane;
-  const [first, second, third] = [plane.urlsOf(1), plane.urlsOf(2), plane.urlsOf(3)];
+  const first = plane.urlsOf(1);
+  const second = plane.urlsOf(2);
+  const third = plane.urlsOf(3);
   await members.makeCertificates("server", "peer", "apiserver");
   plane.start(1);
   await plane.votes(1, 1);
@@ -249,7 +251,8 @@ test.for([
 ] as const)("%s, and no list names a new address", { timeout }, async ([, place]) => {
   const plane = new ControlPlane(await freePorts(10));
   const { members } = plane;
-  const [{ moved }, { [place]: secondUrl }] = [plane.urlsOf(1), plane.urlsOf(2)];
+  const { moved } = plane.urlsOf(1);
+  const { [place]: secondUrl } = plane.urlsOf(2);
   await members.makeCertificates("server", "peer", "apiserver");
   plane.start(1);
   await plane.votes(1, 1);

@@ -45,7 +45,8 @@ export async function backedUpNode(flags: Partial<Record<NodeFlag, string>>) {
   const valuesIn = async (from: Source, goal: Goal, keys: readonly string[]) => {
     const { store } = await replay(await openArchive(from, from.source), { goal, machines });
     return keys.map((key) => {
-      const [query, reply] = [new ByteWriter(), new ByteWriter()];
+      const query = new ByteWriter();
+      const reply = new ByteWriter();
       encodeGet(query, key);
       store?.query(new ByteReader(query.view()), reply);
       return readValue(new ByteReader(reply.view()));

@@ -81,7 +81,8 @@ test("a clone that writes to the same target is never mixed with the original", 
   const world = await begun(target);
   await world.client.put("common", "1");
   await world.node.close();
-  const [data, address] = [join(newFolder(), "data"), `127.0.0.1:${(await freePorts(1))[0]}`];
+  const data = join(newFolder(), "data");
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   cpSync(world.node.config.data, data, { recursive: true });
   const nodes = await Promise.all([world.start(), world.start({ data, listen: address, advertise: address })]);
   await using clone = await world.reach([address]);
@@ -189,7 +190,8 @@ test("once a backup is encrypted, no plain file is added or believed", { timeout
 
 test("peers that have all lost their folders wait for a restore, twice", { timeout }, async () => {
   const peers = await Peers.of(1);
-  const [target, data] = [join(peers.folder, "backup"), peers.dataOf(0)];
+  const target = join(peers.folder, "backup");
+  const data = peers.dataOf(0);
   const start = () => peers.start(0, [0], ["--size", "1", "--backup", target]);
   for (const round of ["1", "2"]) {
     start();
@@ -256,7 +258,8 @@ test(
   { timeout },
   async () => {
     const world = await backedUpNode({ backup: join(newFolder(), "backup") });
-    const [old, last] = [join(newFolder(), "old"), join(newFolder(), "last")];
+    const old = join(newFolder(), "old");
+    const last = join(newFolder(), "last");
     await world.client.put("state", "old");
     await world.node.close();
     cpSync(world.node.config.data, old, { recursive: true });

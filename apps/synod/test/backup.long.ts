@@ -81,7 +81,8 @@ test("if the file cannot be written, the cluster is not asked for a backup", asy
 
 test("a backup does not replace a link to the output of its process, such as /dev/stdout", async () => {
   const folder = newFolder();
-  const [link, output] = [join(folder, "stdout"), join(folder, "output")];
+  const link = join(folder, "stdout");
+  const output = join(folder, "output");
   const descriptor = openSync(output, "w");
   onTestFinished(() => closeSync(descriptor));
   symlinkSync(output, link);
@@ -95,7 +96,9 @@ test("a backup does not replace a link to the output of its process, such as /de
 test("a backup removes the unfinished files of its name that nobody writes any more", async () => {
   const folder = newFolder();
   const id = "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b1";
-  const [abandoned, inUse, others] = [`backup.${id}1.new`, `backup.${id}2.new`, [`backup.new`, `other.${id}1.new`]];
+  const abandoned = `backup.${id}1.new`;
+  const inUse = `backup.${id}2.new`;
+  const others = [`backup.new`, `other.${id}1.new`];
   for (const name of [abandoned, inUse, ...others]) writeFileSync(join(folder, name), "part");
   for (const name of [abandoned, ...others]) utimesSync(join(folder, name), 0, 0);
   await writeBackup(join(folder, "backup"), [Uint8Array.of(1)]);

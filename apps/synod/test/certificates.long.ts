@@ -50,7 +50,8 @@ test("a certificate may be followed by its intermediate authority", async () => 
 test("the server for clients of etcd takes no incomplete authority, and no expired certificate", async () => {
   const path = await chain();
   const files = { certificate: path("valid.crt"), key: path("holder.key"), authority: path("root.crt") };
-  const [root, valid] = [readFileSync(files.authority, "utf8"), readFileSync(files.certificate, "utf8")];
+  const root = readFileSync(files.authority, "utf8");
+  const valid = readFileSync(files.certificate, "utf8");
   for (const text of [root.slice(0, 300), `${root}${root.slice(0, 300)}`]) {
     writeFileSync(path("half.crt"), text);
     expect(() => keysOf({ ...files, authority: path("half.crt") })).toThrow("half.crt is incomplete");
@@ -64,7 +65,8 @@ test("the server for clients of etcd takes no incomplete authority, and no expir
 });
 
 test("renew names each file that it changes, and refuses a key that is not the authority's", async () => {
-  const [dir, far] = [join(newFolder(), "D"), join(newFolder(), "far")];
+  const dir = join(newFolder(), "D");
+  const far = join(newFolder(), "far");
   const certificate = (...words: string[]) => runHere(["certificate", ...words, "--dir", dir]);
   await runHere(["init", "--dir", dir]);
   cpSync(join(dir, "client"), far, { recursive: true });
@@ -81,7 +83,8 @@ test("the commands notice what an interrupted one has left, and name the one tha
   const certificate = (...words: string[]) => runHere(["certificate", ...words, "--dir", dir]);
   const refusal = (text: string) => ({ code: 1, stderr: expect.stringContaining(text) });
   await runHere(["init", "--dir", dir]);
-  const [folder, file] = [join(dir, "node3"), join(dir, "node3", "certificate.pem")];
+  const folder = join(dir, "node3");
+  const file = join(dir, "node3", "certificate.pem");
   /** Runs a command as if it were killed before it wrote the certificate. */
   const killed = async (...words: string[]): Promise<void> => {
     const before = readFileSync(file);
@@ -103,7 +106,8 @@ test("a new key keeps the owner of the old one, and revoking the folder names th
   await runHere(["init", "--dir", dir, "--host", `1=127.0.0.1:${(await freePorts(1))[0]}`]);
   await startNode(dir, 1);
   await certificate("client", "billing", "--may", "read");
-  const [folder, key] = [join(dir, "client-billing"), join(dir, "client-billing", "key.pem")];
+  const folder = join(dir, "client-billing");
+  const key = join(dir, "client-billing", "key.pem");
   // Only root can write the files of another user.
   const owner = process.getuid?.() || 1000;
   chownSync(key, owner, -1);

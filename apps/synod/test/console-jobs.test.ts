@@ -5,7 +5,8 @@ import { Asked } from "../src/console/request.ts";
 
 test("a page of jobs begins where the last has ended, whatever has become of the jobs before", async () => {
   await using cluster = testCluster();
-  const [queue, ids] = [cluster.queue("mails"), Array.from({ length: 170 }, (_, index) => String(index))];
+  const queue = cluster.queue("mails");
+  const ids = Array.from({ length: 170 }, (_, index) => String(index));
   // The later ones stand behind the first of their key.
   await Promise.all(ids.map((id, index) => queue.add(id, { id, key: index < 70 ? id : "69" })));
   const page = (from: object) =>
@@ -14,7 +15,8 @@ test("a page of jobs begins where the last has ended, whatever has become of the
   await queue.remove("0");
   while (next !== undefined) {
     const later = await page({ from: next });
-    [rows, next] = [[...rows, ...later.rows], later.next];
+    rows = [...rows, ...later.rows];
+    next = later.next;
   }
   expect(rows.map(({ id }) => id)).toEqual(ids);
   await expect(page({ from: "50" })).rejects.toThrow("from: expected");

@@ -11,7 +11,8 @@ import { patiently } from "./peers.ts";
 import { newFolder } from "./program.ts";
 import { runHere } from "./run-here.ts";
 
-const [accessKey, secretKey] = ["tester", "a-secret-of-the-test"];
+const accessKey = "tester";
+const secretKey = "a-secret-of-the-test";
 
 /** Returns a function that ends the server. */
 async function serve(folder: string, port: number): Promise<() => Promise<void>> {
@@ -29,7 +30,8 @@ test(
   "a backup in a bucket survives an outage, is verified and restored, and loses its old files",
   { timeout: 300_000 },
   async () => {
-    const [folder, [port = 0]] = [newFolder(), await freePorts(1)];
+    const folder = newFolder();
+    const [port = 0] = await freePorts(1);
     mkdirSync(join(folder, "backups"));
     const end = await serve(folder, port);
     vi.stubEnv("AWS_ACCESS_KEY_ID", accessKey);
@@ -44,7 +46,7 @@ test(
     const first = await world.backedUp();
 
     // Each outage is longer than the buffer, so a snapshot of several parts follows.
-    for (let [outage, stop] = [0, end]; outage < 2; outage++) {
+    for (let outage = 0, stop = end; outage < 2; outage++) {
       await stop();
       for (let count = 0; count < 6; count++) await client.put(`large/${outage}/${count}`, "x".repeat(500_000));
       await vi.waitFor(async () => expect((await node.status()).backup?.failure).toContain(endpoint), patiently);

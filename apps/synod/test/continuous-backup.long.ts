@@ -27,7 +27,9 @@ test(
   { timeout },
   async () => {
     const folder = newFolder();
-    const [target, keyFile, output] = [join(folder, "backup"), join(folder, "key"), join(folder, "restored")];
+    const target = join(folder, "backup");
+    const keyFile = join(folder, "key");
+    const output = join(folder, "restored");
     writeFileSync(keyFile, Buffer.from("\ufeff\r\na secret for the backups of tests\r\n", "utf16le"));
     const world = await backedUpNode({ backup: target, "backup-key-file": keyFile, machines });
     const { client, restored } = world;
@@ -176,7 +178,8 @@ test("a revision inside a batch of an import is refused, with the nearest ones",
   const world = await backedUpNode({ backup: join(newFolder(), "backup") });
   await world.backedUp();
   const changes = [2, 3, 4].map((modRevision) => {
-    const [key, value] = [Buffer.from("key"), Buffer.from(`${modRevision}`)];
+    const key = Buffer.from("key");
+    const value = Buffer.from(`${modRevision}`);
     const record = { key, value, createRevision: 2, modRevision, version: modRevision - 1, lease: 0n };
     return { kind: "put", record, previous: undefined } as const;
   });

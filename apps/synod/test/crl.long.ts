@@ -98,7 +98,8 @@ test(
       );
       expect(await watchAt(client, keysOf(name))).toBeUndefined();
     };
-    const [ada, bob] = [await open("ada"), await open("bob")];
+    const ada = await open("ada");
+    const bob = await open("bob");
 
     // A fault in another file does not delay the list.
     const { der, pem } = await listOf("ada");

@@ -6,7 +6,8 @@ import { newFolder, Program } from "./program.ts";
 import { runHere } from "./run-here.ts";
 
 test("with the permission read, the doctor changes no revision, and finds a disk that no write has tried yet", async () => {
-  const [dir, [port]] = [newFolder(), await freePorts(1)];
+  const dir = newFolder();
+  const [port] = await freePorts(1);
   await runHere(["init", "--dir", dir, "--host", `1=127.0.0.1:${port}`]);
   await runHere(["certificate", "client", "reader", "--may", "read", "--dir", dir]);
   const node = new Program("node", "--config", join(dir, "node1", "node.yaml"), "--observe", "127.0.0.1:0");

@@ -71,7 +71,8 @@ test.for(["the cluster", "another authority"])("a watch outlasts the renewal of 
 });
 
 test("an empty file for the authority is refused at the start, and ignored later", async () => {
-  const [folder, issuer] = [await newCluster(), await newCluster()];
+  const folder = await newCluster();
+  const issuer = await newCluster();
   const { node, port } = await startNode(folder, issuer);
   await node.noticed(/clients of etcd are served at https/);
   writeFileSync(join(issuer, "node1", "authority.pem"), "");
@@ -119,7 +120,8 @@ test("with --etcd-authority, a certificate of the cluster has only its own permi
 });
 
 test("a certificate without a permission may only read if the cluster has signed it, and do all otherwise", async () => {
-  const [own, foreign] = [keysIn(await newCluster(), "node1"), keysIn(await newCluster(), "node1")];
+  const own = keysIn(await newCluster(), "node1");
+  const foreign = keysIn(await newCluster(), "node1");
   // The certificate of an authority is signed by itself, and names no permission.
   const permissions = [own, foreign].map(({ authority }) => permissionsOf(own)(new X509Certificate(authority)));
   expect(permissions).toEqual(["read", "administer"]);

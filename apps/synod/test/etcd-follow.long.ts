@@ -26,7 +26,8 @@ async function startedNode(port: number | undefined, etcdPort: number | undefine
 
 test("it reports how far it is, and copies the last changes when it is stopped", async () => {
   const [one, other, etcdPort, otherEtcdPort] = await freePorts(4);
-  const [source, target] = [await startNode(one, etcdPort), await startNode(other, otherEtcdPort)];
+  const source = await startNode(one, etcdPort);
+  const target = await startNode(other, otherEtcdPort);
   await runHere(["put", "city", "Vienna", ...source]);
   const following = new Program("import", "--from-etcd", `127.0.0.1:${etcdPort}`, "--follow", "--json", ...target);
   expect(JSON.parse(await following.line())).toEqual({ revision: 2, behind: 0, stopped: false });
@@ -39,7 +40,8 @@ test("it reports how far it is, and copies the last changes when it is stopped",
 
 test("it fails if it is stopped while it cannot ask etcd for the last changes", async () => {
   const [one, other, etcdPort, otherEtcdPort] = await freePorts(4);
-  const [source, target] = [await startedNode(one, etcdPort), await startNode(other, otherEtcdPort)];
+  const source = await startedNode(one, etcdPort);
+  const target = await startNode(other, otherEtcdPort);
   const following = new Program("import", "--from-etcd", `127.0.0.1:${etcdPort}`, "--follow", ...target);
   await following.noticed(/caught up/);
   await source.node.signal("SIGKILL");
@@ -51,9 +53,12 @@ test("it fails if it is stopped while it cannot ask etcd for the last changes", 
 
 test("it fails if a recovery has lost copied changes, also if etcd has had no change since", async () => {
   const [one, other, etcdPort] = await freePorts(3);
-  const [source, folder, copy] = [await startNode(one, etcdPort), newFolder(), newFolder()];
+  const source = await startNode(one, etcdPort);
+  const folder = newFolder();
+  const copy = newFolder();
   await runHere(["init", "--dir", folder, "--host", `1=127.0.0.1:${other}`]);
-  const [home, target] = [join(folder, "node1"), ["--config", join(folder, "client", "synod.yaml")]];
+  const home = join(folder, "node1");
+  const target = ["--config", join(folder, "client", "synod.yaml")];
   const start = () => new Program("node", "--config", join(home, "node.yaml"), "--observe", "127.0.0.1:0");
   let node = start();
   await node.noticed(/runs at/);
@@ -116,7 +121,8 @@ test("without --follow, it asks for the snapshot only after a linearizable read 
 
 test("with and without --follow, it passes over a first endpoint that has no majority", async () => {
   const [one, other, etcdPort, otherEtcdPort, cutOffPort] = await freePorts(5);
-  const [source, target] = [await startNode(one, etcdPort), await startNode(other, otherEtcdPort)];
+  const source = await startNode(one, etcdPort);
+  const target = await startNode(other, otherEtcdPort);
   // Such a member tells its status, and answers other calls with Unavailable.
   const cutOff = createServer(({ url }, response) => {
     response.addTrailers({ "grpc-status": url.endsWith("/Status") ? "0" : "14" });

@@ -23,7 +23,8 @@ function fieldsOf(message: Buffer, wanted: number): readonly Buffer[] {
   };
   const found: Buffer[] = [];
   while (at < message.length) {
-    const [tag, length] = [varint(), varint()];
+    const tag = varint();
+    const length = varint();
     if (tag === 8 * wanted + 2) found.push(message.subarray(at, at + length));
     if (tag % 8 === 2) at += length;
   }

@@ -42,7 +42,8 @@ test("synod init prepares nodes for separate machines, and synod certificate add
 });
 
 test("synod init --from splits the cluster of synod up into separate nodes", async () => {
-  const [data, dir] = [newFolder(), join(newFolder(), "nodes")];
+  const data = newFolder();
+  const dir = join(newFolder(), "nodes");
   await runHere(upIn(data), "put greeting hello\n");
   const made = await runHere(["init", "--from", data, "--dir", dir, "--json"]);
   expect(JSON.parse(made.stdout)).toMatchObject({ nodes: [{ node: 1 }, { node: 2 }, { node: 3 }] });

@@ -25,7 +25,8 @@ class Shop {
   #port: string | undefined;
 
   constructor([port, providerPort = 0]: readonly number[]) {
-    [this.#address, this.#providerPort] = [`127.0.0.1:${port}`, providerPort];
+    this.#address = `127.0.0.1:${port}`;
+    this.#providerPort = providerPort;
     mkdirSync(join(this.#folder, "node_modules"));
     symlinkSync(root, join(this.#folder, "node_modules/synod"));
     const settings = { PEERS: this.#address, LISTEN: this.#address, ENDPOINTS: this.#address, SECRET: secret };
@@ -137,7 +138,8 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
   const evil = "\x1b[2J\x9b\n";
   await shop.post("order/ada/1");
   await using cluster = await shop.connect();
-  const [mails, store] = [cluster.queue("mails"), cluster.client()];
+  const mails = cluster.queue("mails");
+  const store = cluster.client();
   await mails.add(new Map([[evil, 1n]]), { id: "first", attempts: 1 });
   const worker = mails.work(() => Promise.reject(new Error(evil)), { onError: () => undefined });
   await printing("jobs queues", /^mails +0 +0 +0 +1 +-$/m);

@@ -58,11 +58,9 @@ test("a member trusts what such an authority may sign, and nothing else of its r
   await eventually(() => expect(members.logs.get("member")).toContain("clients of etcd are served at"));
 
   for (const issuer of issuers) {
-    const [ca, cert, key] = [
-      read("team.crt"),
-      read(`of-${issuer}.crt`, `${issuer}.crt`, "root.crt"),
-      read(`of-${issuer}.key`),
-    ];
+    const ca = read("team.crt");
+    const cert = read(`of-${issuer}.crt`, `${issuer}.crt`, "root.crt");
+    const key = read(`of-${issuer}.key`);
     const deadlineMs = issuer === "team" ? 60_000 : 1000;
     const outcomes = await Promise.allSettled([
       connect({ endpoints: [peer], tls: { authority: ca, certificate: cert, key }, deadlineMs }).then((cluster) =>

@@ -7,7 +7,8 @@ import { EtcdMembers, eventually } from "./etcd-members.ts";
 test("with logins on, a peer port without TLS serves only members and their owner", { timeout: 240_000 }, async () => {
   const members = new EtcdMembers();
   const places = (await freePorts(6)).map((port) => `127.0.0.1:${port}`);
-  const [peers, clients] = [places.slice(0, 3), places.slice(3)];
+  const peers = places.slice(0, 3);
+  const clients = places.slice(3);
   const all = peers.map((peer, index) => `m${index}=http://${peer}`).join();
   const start = (index: number): void =>
     void members.start(`m${index}`, [

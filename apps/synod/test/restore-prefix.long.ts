@@ -58,7 +58,8 @@ async function showsHistory({ client, synod, now }: Setting): Promise<void> {
   await client.put("h/old", "kept");
   const beforeMs = Date.now();
   await client.put("h/a", "one\n\x1b");
-  const [first, firstTime] = [Number(await now()), await timed()];
+  const first = Number(await now());
+  const firstTime = await timed();
   expect(Date.parse(firstTime)).toBeGreaterThanOrEqual(beforeMs);
   await client.put("h/a", Uint8Array.of(0xff));
   await client.delete("h/a");

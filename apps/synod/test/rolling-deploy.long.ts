@@ -49,7 +49,8 @@ const releases = {
 type Release = keyof typeof releases;
 
 test("a rolling deploy fails no call, and no call is run by older code", { timeout: 600_000 }, async () => {
-  const [folder, ports] = [newFolder(), await freePorts(6)];
+  const folder = newFolder();
+  const ports = await freePorts(6);
   const peers = ports.slice(0, 3).map((port) => `127.0.0.1:${port}`);
   mkdirSync(join(folder, "node_modules"));
   symlinkSync(join(import.meta.dirname, "../../.."), join(folder, "node_modules/synod"));

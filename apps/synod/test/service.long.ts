@@ -227,7 +227,8 @@ test("each order is charged once, and shipped or refunded", { timeout: 600_000 }
   }
 
   // All die, while one run waits for its signal, and another one sleeps.
-  const [waiting, sleeping] = [await order("shipped", "waiting"), await order("shipped", "sleeping")];
+  const waiting = await order("shipped", "waiting");
+  const sleeping = await order("shipped", "sleeping");
   await Promise.all([reaches(waiting, "signal"), decide(sleeping)]);
   await reaches(sleeping, "sleep");
   await dieIn("release");

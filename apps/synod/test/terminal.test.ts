@@ -11,7 +11,8 @@ import { openPrompt } from "../src/shell/terminal.ts";
 
 /** A running prompt. The command `wait` is never answered, and `slow` by `answerSlow`. */
 async function begin() {
-  const [stdin, stdout] = [new PassThrough(), new PassThrough()];
+  const stdin = new PassThrough();
+  const stdout = new PassThrough();
   let shown = "";
   const lines: string[] = [];
   const slow = Promise.withResolvers<undefined>();

@@ -3,7 +3,8 @@ import { setImmediate, setTimeout } from "node:timers";
 import { getHeapStatistics } from "node:v8";
 
 /** The length of a period, which is longer for a large heap. */
-const [minPeriodMs, heapBytesPerMs] = [10_000, 4000];
+const minPeriodMs = 10_000;
+const heapBytesPerMs = 4000;
 /** A thread is quiet below a quarter of its peak load, if that was at least this share of a core. */
 const minPeakLoad = 0.05;
 /** The store frees compacted changes up to 20 seconds later, so several quiet periods end with a collection. */
@@ -23,7 +24,9 @@ export function beginCollection(): void {
 
 /** Returns a function that takes the load of each period, and says whether a collection is due. Under a steady load, V8 needs no help. */
 export function collectionSchedule(): (load: number) => boolean {
-  let [peakLoad, quiet, periods] = [0, 0, 0];
+  let peakLoad = 0;
+  let quiet = 0;
+  let periods = 0;
   return (load) => {
     periods += 1;
     quiet = peakLoad >= minPeakLoad && load < peakLoad / 4 ? quiet + 1 : 0;

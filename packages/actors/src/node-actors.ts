@@ -31,7 +31,8 @@ export type ThreadParts = Pick<
 };
 
 /** How often replicas compare a small state. A mistake in a user's code is far more likely than faulty memory. */
-const [machineIntervalMs, storeIntervalMs] = [1000, 10_000];
+const machineIntervalMs = 1000;
+const storeIntervalMs = 10_000;
 
 export class NodeActors {
   readonly #settings: WorkerSettings;
@@ -234,7 +235,8 @@ export class NodeActors {
     const { separate } = this.#settings;
     const remedy = reason === "corrupt" && separate !== undefined ? `; ${separate.remedy}` : "";
     const mayPass = (reason === "full" || reason === "io") && this.#excluded.size === 0;
-    const [isLost, isExcluded] = [reason === "corrupt", this.#excluded.has(role)];
+    const isLost = reason === "corrupt";
+    const isExcluded = this.#excluded.has(role);
     const code = failureCodeOf(failure);
     this.#notify({ kind: "failed", role, message: `${message}${remedy}`, code, mayPass, isLost, isExcluded });
     this.#markOldCopies();

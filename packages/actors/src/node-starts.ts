@@ -93,7 +93,8 @@ export class NodeStarts {
    * not get the mark. Returns false if the copy is marked already, or if another process has started from it.
    */
   markAsOld(): boolean {
-    const [latest, found] = [this.#starts.at(-1), readList(this.#list).at(-1)];
+    const latest = this.#starts.at(-1);
+    const found = readList(this.#list).at(-1);
     if (latest === undefined || this.#isOld || !this.#starts.some(({ name }) => name === found?.name)) return false;
     const start = { ...latest, signs: latest.signs + 1 };
     writeFileSync(this.#beside, `${showMark(start)}\n`, { flush: true });

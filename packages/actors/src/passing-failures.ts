@@ -49,7 +49,8 @@ const codesByText = Object.entries({
 
 /** Node 24 has the system's error only in the message if a worker thread cannot start, and for most errors of `rmSync`. */
 function systemCode(error: Readonly<Record<string, unknown>>): string | undefined {
-  const [code, message] = [errorCode(error), errorMessage(error)];
+  const code = errorCode(error);
+  const message = errorMessage(error);
   if (code === "ERR_WORKER_INIT_FAILED") return message.split(" ").at(-1);
   if (code !== "" || error["syscall"] !== "rm") return code;
   return codesByText.find(([, text]) => message.includes(`: ${text}`))?.[0];

@@ -6,7 +6,8 @@ import { ByteReader, ByteWriter } from "@synod/wire";
 
 /** Empty for the store of an earlier release, which has no quota. */
 export function usageOf(store: StoreWithMachines): RoleStatus {
-  const [query, reply] = [new ByteWriter(8), new ByteWriter(64)];
+  const query = new ByteWriter(8);
+  const reply = new ByteWriter(64);
   encodeStatus(query);
   store.query(new ByteReader(query.view()), reply);
   const { sizeBytes, quotaBytes, isFull } = readStatus(new ByteReader(reply.view()));

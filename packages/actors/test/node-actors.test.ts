@@ -19,7 +19,8 @@ async function start({ rejoins = false } = {}) {
     rejoining: () => (rejoins ? [] : undefined),
     newActor: () => ({ start: () => ({}), stop: vi.fn(), status: () => ({ snapshotSlot: 1 }) }),
   };
-  const [notify, starts] = [vi.fn(), new NodeStarts(path, 1)];
+  const notify = vi.fn();
+  const starts = new NodeStarts(path, 1);
   const node = new NodeActors(settings as never, { protocol, pulse: {}, starts } as never, notify);
   await node.start();
   notify.mockClear();

@@ -203,7 +203,8 @@ test("a busy thread takes one turn in each pass of its event loop, however often
   const pulse = new Pulse(options);
   onTestFinished(() => pulse.stop());
   pulse.start();
-  let [turns, isBusy] = [0, true];
+  let turns = 0;
+  let isBusy = true;
   const work = (): void => {
     turns += 1;
     if (isBusy) pulse.soon(work);

@@ -71,7 +71,9 @@ test("while some threads are blocked, a participant and new threads are connecte
 });
 
 test("a thread is connected once for all its nodes, and its successor at the same endpoint is connected again", async () => {
-  const [endpoint, ending, next] = [1, {}, {}];
+  const endpoint = 1;
+  const ending = {};
+  const next = {};
   const connected: string[] = [];
   const note = (name: string, { port }: PathEnd): void => {
     connected.push(name);

@@ -211,7 +211,8 @@ export class InvalidValue extends TaggedError("InvalidValue")<{
       .slice(0, 5)
       .map(({ path, message }) => [path.join("."), message].filter(Boolean).join(": "));
     if (shown.length < this.issues.length) shown.push(`and ${this.issues.length - shown.length} more`);
-    const [key, faults] = [JSON.stringify(this.key), shown.join("; ")];
+    const key = JSON.stringify(this.key);
+    const faults = shown.join("; ");
     return this.isStored
       ? `the stored value of ${key} does not fit the schema (${faults}): put another value, delete the key, or let the schema accept it`
       : `the value for ${key} does not fit the schema, and was not stored (${faults})`;

@@ -59,7 +59,8 @@ export class MachineCalls {
 
   async *#answers(name: string, input: unknown, signal: AbortSignal): AsyncGenerator<unknown, void> {
     const { name: machine, version } = this.#machine;
-    let [known, last] = [nothingKnown, ""];
+    let known = nothingKnown;
+    let last = "";
     // Another executor gives the same answer another id.
     const readNews = (reply: ByteReader): { readonly answer: unknown } | undefined => {
       const { id, outcome } = readQueryReply(reply);

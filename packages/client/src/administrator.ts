@@ -181,7 +181,8 @@ export class AdministratorClient extends ClientBase<AdministratorMessage> {
   #followHandover(call: ChangeCall, answer: Redirect | NoQuorumMessage): boolean {
     const { asked } = call;
     if (!("leader" in asked.requested)) return false;
-    const [successor, named] = [asked.requested.leader, answer.kind === "Redirect" ? answer.leader : undefined];
+    const successor = asked.requested.leader;
+    const named = answer.kind === "Redirect" ? answer.leader : undefined;
     if (asked.isHandedOver && asked.node === successor) {
       if (named === 0 || named === successor) {
         this.#calls.askAfter(call, soonMs);

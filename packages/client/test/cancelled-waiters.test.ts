@@ -23,7 +23,8 @@ describe.each([
     const store = newStore();
     const client = new KeyValueClient(connectToOneNode(heldTime, store).connection);
     if (isTaken) await answerTo(wait(client));
-    const [sizeBytes, givingUp] = [sizeOf(store), new AbortController()];
+    const sizeBytes = sizeOf(store);
+    const givingUp = new AbortController();
     const waiting = wait(client, givingUp.signal).finally(() => client.close());
     await after(200);
     expect(sizeOf(store)).toBeGreaterThan(sizeBytes);
@@ -75,7 +76,8 @@ test("a waiter leaves the queue of a lock although its session has expired", asy
   const { connection } = connectToOneNode(heldTime, store);
   using client = new KeyValueClient(connection);
   await answerTo(client.lock("a"));
-  const [sizeBytes, givingUp] = [sizeOf(store), new AbortController()];
+  const sizeBytes = sizeOf(store);
+  const givingUp = new AbortController();
   const waiting = client.lock("a", { signal: givingUp.signal });
   await after(200);
   expect(sizeOf(store)).toBeGreaterThan(sizeBytes);
@@ -105,7 +107,8 @@ test.each(waits)("a client that gives up at a %s during a long outage leaves not
   const { connection, setDown } = connectToOneNode(heldTime, store);
   using client = new KeyValueClient(connection);
   if (isTaken) await answerTo(wait(client));
-  const [sizeBytes, givingUp] = [sizeOf(store), new AbortController()];
+  const sizeBytes = sizeOf(store);
+  const givingUp = new AbortController();
   const waiting = wait(client, givingUp.signal);
   await after(200);
   expect(sizeOf(store)).toBeGreaterThan(sizeBytes);

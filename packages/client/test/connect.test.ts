@@ -90,7 +90,9 @@ test("a client does not wait for a node that has left", async () => {
 });
 
 test("a client calls the address of a node that has left once a minute, while it reaches a member", async () => {
-  const [left, reused, joining] = [await silentAddress(), await silentAddress(), await silentAddress()];
+  const left = await silentAddress();
+  const reused = await silentAddress();
+  const joining = await silentAddress();
   const nodes = { 2: reused, 3: reused, 4: left, 5: joining };
   const { node, endpoints } = await newNode("multi");
   const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000 });
@@ -116,10 +118,8 @@ test("a user's client changes to a recovered cluster only without its own majori
     highest: 1,
   });
   const settings = { endpoints, tls: undefined, token: undefined, deadlineMs: 5000 };
-  const [ofUser, ofPeer] = [
-    await ClientNetwork.open(settings),
-    await ClientNetwork.open({ ...settings, generation: 0 }),
-  ];
+  const ofUser = await ClientNetwork.open(settings);
+  const ofPeer = await ClientNetwork.open({ ...settings, generation: 0 });
   onTestFinished(() => [ofUser, ofPeer].forEach((network) => network.close()));
   const now = performance.now.bind(performance);
   const later = vi.spyOn(performance, "now").mockImplementation(() => now() + 60_000);
@@ -167,7 +167,8 @@ test("a client finds two nodes again that have swapped their addresses", async (
     return { node, port: place.port, address: `127.0.0.1:${place.port}` };
   };
   const [one, two] = await freePorts(2);
-  const [first, second] = [await start(1, one), await start(2, two)];
+  const first = await start(1, one);
+  const second = await start(2, two);
   const endpoints = [first.address, second.address];
   about.nodes = { 1: first.address, 2: second.address };
   const network = await ClientNetwork.open({ endpoints, tls: undefined, token: undefined, deadlineMs: 5000 });

@@ -9,7 +9,8 @@ import { testCluster } from "../src/testing/index.ts";
 class Declined extends Schema.TaggedError<Declined>()("Declined", { cents: Schema.BigInt }) {}
 
 const shape = { payload: { at: Schema.Date }, idempotencyKey: () => "one", success: Schema.Unknown, error: Declined };
-const [Order, Child] = [Workflow.make("order", shape), Workflow.make("child", shape)];
+const Order = Workflow.make("order", shape);
+const Child = Workflow.make("child", shape);
 const Approval = DurableDeferred.make("approval", { success: Schema.String, error: Declined });
 const payload = { at: new Date(5) };
 const id = await Effect.runPromise(Order.executionId(payload));

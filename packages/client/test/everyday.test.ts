@@ -142,10 +142,8 @@ describe("an unknown option", () => {
     for (const key of ["a", "b"]) await Promise.all([client.put(key, ""), (await client.lock(key, shared)).release()]);
     expect(await client.count("", { ...shared, limit: 1 } as typeof shared)).toBe(2);
     await expect(client.deletePrefix("", { limit: 1 } as never)).rejects.toThrow("no option limit");
-    const [ofSemaphore, ofList] = [
-      { size: 2, ttlMs: 60_000 },
-      { limit: 1, signal: shared.signal },
-    ];
+    const ofSemaphore = { size: 2, ttlMs: 60_000 };
+    const ofList = { limit: 1, signal: shared.signal };
     await (await client.lock("a", ofSemaphore)).release();
     await using _registration = await client.register("service", "here", ofSemaphore);
     for await (const event of client.watch("service/", ofList)) {
@@ -249,7 +247,8 @@ test("an answer still equals a plain object with bytes and bigints, and can be c
   using client = newClient();
   await client.put("a", "1");
   const [record] = (await client.range({ key: "a" })).records;
-  const [key, value] = [Uint8Array.of(97), Uint8Array.of(49)];
+  const key = Uint8Array.of(97);
+  const value = Uint8Array.of(49);
   const plain = { key, value, createRevision: 2, modRevision: 2, version: 1, lease: 0n };
   assert.deepEqual([record, structuredClone(record), await client.getBytes("a")], [plain, plain, value]);
 });
@@ -272,7 +271,8 @@ test.each<[string, Write]>([
 ])("%s keeps its bytes if the caller changes them at once", async (_, write) => {
   using client = new KeyValueClient(connectToOneNode().connection);
   await client.put("name", "a");
-  const [key, value] = [Buffer.from("a"), Buffer.alloc(600_000, "1")];
+  const key = Buffer.from("a");
+  const value = Buffer.alloc(600_000, "1");
   const written = write(client, key, value);
   key.fill("b");
   value.fill("2");

@@ -86,7 +86,8 @@ const calls: Record<string, (nodes: Nodes, deadlineMs: number) => Promise<string
   "stale read": (nodes, deadlineMs) => nodes.outcomeOf(nodes.read({ deadlineMs, staleMs: 5000 })),
   "read of any age": (nodes, deadlineMs) => nodes.outcomeOf(nodes.read({ deadlineMs, staleMs: Infinity })),
   "cancelled read": (nodes, deadlineMs) => {
-    const [caller, until] = [new AbortController(), nodes.cluster.now + deadlineMs];
+    const caller = new AbortController();
+    const until = nodes.cluster.now + deadlineMs;
     const cancelIfLate = () => void (nodes.cluster.now >= until && caller.abort());
     return nodes.outcomeOf(nodes.read({ signal: caller.signal, deadlineMs: Infinity }), cancelIfLate);
   },

@@ -103,7 +103,8 @@ test("keys with a prefix are listed page by page or all together, and counted", 
 
 test("a cas works with two values that do not fit into one request", async () => {
   using client = new KeyValueClient(connectToOneNode().connection);
-  const [one, other] = [new Uint8Array(900_000).fill(1), new Uint8Array(900_000).fill(2)];
+  const one = new Uint8Array(900_000).fill(1);
+  const other = new Uint8Array(900_000).fill(2);
   await client.put("k", one);
   expect(await client.cas("k", other, other)).toBe(false);
   expect(await client.cas("k", one, other)).toBe(true);

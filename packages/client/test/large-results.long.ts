@@ -143,8 +143,10 @@ test("a lease names all its keys, also above the size of an answer", async () =>
 });
 
 test("all leases are listed, also above the size of an answer", async () => {
-  const [store, count] = [newStore(), 530_000];
-  const [grant, reply] = [new ByteWriter(), new ByteWriter()];
+  const store = newStore();
+  const count = 530_000;
+  const grant = new ByteWriter();
+  const reply = new ByteWriter();
   encodeGrant(grant, 0n, 60);
   for (let done = 0; done < count; done++) store.apply(new ByteReader(grant.view()), reply, 1);
   using client = new KeyValueClient(connectToOneNode(realTime, store).connection);

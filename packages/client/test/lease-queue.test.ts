@@ -26,7 +26,8 @@ test("a client continues to wait if the history is compacted between its read an
     { range, transact: store.transact.bind(store), changes: store.changes.bind(store) },
     prefix,
   );
-  const [first, second] = [await join(store, queue, 1n), await join(store, queue, 2n)];
+  const first = await join(store, queue, 1n);
+  const second = await join(store, queue, 2n);
   await answerTo(queue.waitForTurn(second, {}));
   expect(reads).toBe(4);
   expect(await answerTo(queue.confirm(first))).toMatchObject({ exists: false });

@@ -63,7 +63,8 @@ test("a watch reports nothing after its signal, although further changes have ar
     (signal) => client.changes({ prefix: "", from: 1, signal }),
   ];
   for (const watch of watches) {
-    const [over, seen] = [new AbortController(), [] as unknown[]];
+    const over = new AbortController();
+    const seen = [] as unknown[];
     for await (const change of watch(over.signal)) {
       seen.push(change);
       over.abort();

@@ -40,7 +40,8 @@ test.each([
   const { store, machine } = node;
   const ticket = JSON.stringify({ token: 42 });
   await answerTo(store.put("jobs/a", ticket));
-  const [sizeBytes, giving] = [sizeOf(machine), new AbortController()];
+  const sizeBytes = sizeOf(machine);
+  const giving = new AbortController();
   const lock = await answerTo(take(store, giving.signal));
   expect(await answerTo(store.entries())).toMatchObject({ entries: [{ key: "jobs/a", value: ticket }] });
   await answerTo(Promise.all([store.put(lock.key, "other"), store.delete(lock.key)]));
@@ -214,7 +215,8 @@ test.each(["old", 4711, null])("a program of an earlier release, as holder %j, n
   await answerTo(store.put("\0semaphore/uploads\0 1", place, { lease }));
   expect(await answerTo(store.cas("jobs", undefined, recordOf(1)))).toBe(true);
   const before = heldTime.now();
-  const [taking, uploading] = [store.lock("jobs"), store.semaphore("uploads", { size: 1 })];
+  const taking = store.lock("jobs");
+  const uploading = store.semaphore("uploads", { size: 1 });
   expect((await answerTo(taking)).token).toBeGreaterThan(70);
   expect(heldTime.now() - before).toBeGreaterThan(ttlMs);
   await answerTo(uploading);

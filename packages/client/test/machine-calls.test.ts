@@ -16,7 +16,8 @@ test("commands keep their order, also before their machine has begun", async () 
 
 test("a call that is cancelled before it is sent does not run, and the next one does", async () => {
   await using cluster = testCluster();
-  const [queue, cancelling] = [cluster.queue("mails"), new AbortController()];
+  const queue = cluster.queue("mails");
+  const cancelling = new AbortController();
   const first = queue.add("first", { id: "a", signal: cancelling.signal });
   const second = queue.add("second", { id: "a" });
   cancelling.abort();

@@ -198,7 +198,8 @@ function followed(memory: MessageMemory, carries = false) {
 
 test("messages that the member lacks are requested from the others, without waiting for silent ones", async () => {
   const { following, deliver, asked, tells, tick } = followed(new MessageMemory());
-  const [first, later] = [{ value: await deliver(8) }, { value: await deliver(8) }];
+  const first = { value: await deliver(8) };
+  const later = { value: await deliver(8) };
   const batch = following.batches().next();
   await tells(1, { asked: 1, from: 5, next: 6, values: [later] });
   await expect.poll(() => asked.at(-1)).toBe(2);

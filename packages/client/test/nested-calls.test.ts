@@ -29,7 +29,9 @@ const scripted = (name: string) =>
     },
     queries: { log: (log) => log },
   });
-const [a, b, c] = [scripted("a"), scripted("b"), scripted("c")];
+const a = scripted("a");
+const b = scripted("b");
+const c = scripted("c");
 
 const call = ({ machine }: CommandContext, other: typeof a, script: Script): unknown =>
   machine(other).run(numberOf(script));

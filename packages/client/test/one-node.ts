@@ -59,7 +59,8 @@ export function connectToOneNode(
 
 /** The size of the keys, leases and locks of a store. */
 export function sizeOf(machine: StateMachine): number {
-  const [query, reply] = [new ByteWriter(), new ByteWriter()];
+  const query = new ByteWriter();
+  const reply = new ByteWriter();
   encodeStatus(query);
   machine.query(new ByteReader(query.view()), reply);
   return readStatus(new ByteReader(reply.view())).sizeBytes;

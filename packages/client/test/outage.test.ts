@@ -73,7 +73,8 @@ test("a release that is called again after an outage resolves only when the lock
   using store = new KeyValueClient(connection);
   const lock = await answerTo(store.lock("jobs", { ttlMs: 60_000 }));
   // The next confirmation takes effect, but gets no answer.
-  const [apply, confirmed] = [machine.apply.bind(machine), Promise.withResolvers<void>()];
+  const apply = machine.apply.bind(machine);
+  const confirmed = Promise.withResolvers<void>();
   vi.spyOn(machine, "apply").mockImplementationOnce((...call) => (apply(...call), setDown(true), confirmed.resolve()));
   await answerTo(confirmed.promise);
   await expect(answerTo(lock.release())).rejects.toThrow("timeout");

@@ -46,7 +46,8 @@ test("any number of messages can be sent together", async () => {
 test("cancelling one call does not affect the messages that are sent with it", async () => {
   const memory = new MessageMemory();
   const { publisher, sent, wait } = scripted(memory);
-  const [first, second] = [new AbortController(), new AbortController()];
+  const first = new AbortController();
+  const second = new AbortController();
   const send = (message: string, { signal }: AbortController): Promise<void> => publisher.send([message], { signal });
   const cancelled = expect(send("a", first)).rejects.toThrow("cancelled");
   const held = send("b", second);
@@ -206,7 +207,8 @@ test.each([undefined, 7.5, -4, NaN])("%o is not a valid size or count", async (g
 
 test("a signal that fires between two messages ends the call, which does not claim that nothing was sent", async () => {
   const { publisher, sent } = scripted(new MessageMemory());
-  const [all, each] = [new AbortController(), new AbortController()];
+  const all = new AbortController();
+  const each = new AbortController();
   function* messages(): Generator<Uint8Array> {
     yield new Uint8Array(mib - 8);
     all.abort();

@@ -18,7 +18,8 @@ test("jobs are found by their id, and listed by their state over several pages",
   await queue.add("", { id: "done" });
   for (const id of ["a", "b", "c", "d"]) await queue.add(large, { id, key: "ada" });
   await queue.add("", { id: "later", delayMs: 1000 });
-  const [started, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const started = Promise.withResolvers<void>();
+  const ended = Promise.withResolvers<void>();
   await using _ = queue.work(({ id }) => id === "done" || (started.resolve(), ended.promise), { concurrency: 5 });
   await started.promise;
   await cluster.advance(0);

@@ -62,7 +62,8 @@ test("an update that waits for a new entry does not undo a later one", async () 
   using store = newStore();
   const entry = await answerTo(store.register("billing", "first", { ttlMs }));
   await answerTo(store.deletePrefix("billing/"));
-  const [transact, answered] = [store.transact.bind(store), Promise.withResolvers<void>()];
+  const transact = store.transact.bind(store);
+  const answered = Promise.withResolvers<void>();
   // The read with which the earlier update waits is answered only after the later one.
   vi.spyOn(store, "transact").mockImplementation(async (request, options) => {
     if (request === nothingToDo) await answered.promise;
@@ -169,10 +170,12 @@ test("after an outage in which no lease expires, there is one entry, and none af
 test.each(["grantLease", "transact"] as const)("a release during %s for a new entry leaves no key", async (call) => {
   using store = newStore();
   const entry = await answerTo(store.register("billing", "first", { ttlMs }));
-  const [revoke, arrival] = [store.revokeLease.bind(store), Promise.withResolvers<void>()];
+  const revoke = store.revokeLease.bind(store);
+  const arrival = Promise.withResolvers<void>();
   // Reads may overtake commands that are under way.
   vi.spyOn(store, "revokeLease").mockImplementation((...given) => arrival.promise.then(() => revoke(...given)));
-  const [send, sent] = [store[call].bind(store), Promise.withResolvers<void>()];
+  const send = store[call].bind(store);
+  const sent = Promise.withResolvers<void>();
   vi.spyOn(store, call).mockImplementationOnce(async (request: unknown) => {
     await send(request as never);
     sent.resolve();

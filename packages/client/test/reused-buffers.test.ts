@@ -7,7 +7,8 @@ const newClient = (): KeyValueClient => new KeyValueClient(connectToOneNode().co
 
 /** Calls with the bytes of the texts, and then changes the first byte of each to `z`. */
 function reusing<Result>(texts: readonly [string, string?], call: (one: Buffer, other: Buffer) => Result): Result {
-  const [one, other] = [Buffer.from(texts[0]), Buffer.from(texts[1] ?? "")];
+  const one = Buffer.from(texts[0]);
+  const other = Buffer.from(texts[1] ?? "");
   const result = call(one, other);
   one.write("z");
   other.write("z");
@@ -27,7 +28,8 @@ test("writes that read first keep their key and value", async () => {
   await using lock = await client.lock("lock");
   await reusing(["a", "1"], (key, value) => client.append(key, value, { lock }));
   expect(await client.get("a")).toBe("1");
-  const [first, second] = ["1".repeat(1_000_000), "2".repeat(1_000_000)];
+  const first = "1".repeat(1_000_000);
+  const second = "2".repeat(1_000_000);
   await client.put("b", first);
   expect(await reusing(["b", second], (key, value) => client.cas(key, first, value))).toBe(true);
   expect([(await client.get("b")) === second, await client.get("z")]).toEqual([true, undefined]);

@@ -3,10 +3,8 @@ import { expect, test } from "vitest";
 
 const berlin = { cron: "30 2 * * *", timeZone: "Europe/Berlin" };
 
-const [twice, hourly] = [
-  { ...berlin, cron: "0 2,14 * * *" },
-  { ...berlin, cron: "0 * * * *" },
-];
+const twice = { ...berlin, cron: "0 2,14 * * *" };
+const hourly = { ...berlin, cron: "0 * * * *" };
 
 // In 2030, clocks in Berlin change at 01:00 UTC on 31 March and on 27 October.
 test.each<[string, Rule, string, string]>([

@@ -23,7 +23,8 @@ test("iterations and pauses that share a signal add one listener to it, because 
 test.each(["first", "second", "own"] as const)(
   "a joined signal aborts with the %s one, and leaves no listener",
   (which) => {
-    const [first, second] = [new AbortController(), new AbortController()];
+    const first = new AbortController();
+    const second = new AbortController();
     const own = abortedBy(first.signal, undefined, second.signal);
     expect(own.signal.aborted).toBe(false);
     ({ first, second, own })[which].abort("the reason");

@@ -33,7 +33,8 @@ test("the table shows roles that are down, and that there is no leader", () => {
 });
 
 test("the table says so if a node follows a leader that does not answer", () => {
-  const [follower, other] = [state("proposer", { leader: 2 }), { ...state("proposer", { leader: 0 }), node: 2 }];
+  const follower = state("proposer", { leader: 2 });
+  const other = { ...state("proposer", { leader: 0 }), node: 2 };
   const lastLine = (roles: readonly RoleState[]) =>
     showStatus({ leader: 0, roles, sentMessages: 0 }).split("\n").at(-1);
   expect(lastLine([follower])).toBe("no leader answers this client, but node 1 follows node 2");

@@ -27,7 +27,8 @@ test("a transaction function runs again if a key that it has read was changed, a
   let runs = 0;
   const moved = await client.atomically(async (attempt) => {
     runs += 1;
-    const [from, to] = [await attempt.get("from"), await attempt.get("to")];
+    const from = await attempt.get("from");
+    const to = await attempt.get("to");
     if (runs === 1) await client.put("to", "5");
     attempt.put("to", String(Number(text(to?.value)) + Number(text(from?.value))));
     attempt.delete("from");

@@ -4,7 +4,8 @@ import { expect, test, vi } from "vitest";
 import { testCluster } from "../src/testing/index.ts";
 import { allOf } from "./all-of.ts";
 
-const [minuteMs, dayMs] = [60_000, 86_400_000];
+const minuteMs = 60_000;
+const dayMs = 86_400_000;
 const yearMs = 365 * dayMs;
 
 const seats = defineMachine(import.meta, {
@@ -44,7 +45,8 @@ test("advance reports a failed timer once, after it has reached its time", async
 
 test("retries, delayed jobs and schedules run in the order of their times", async () => {
   await using cluster = testCluster({ now: 0 });
-  const [mails, runs] = [cluster.queue<string>("mails", { backoffMs: 1000 }), [] as string[]];
+  const mails = cluster.queue<string>("mails", { backoffMs: 1000 });
+  const runs = [] as string[];
   const times: number[] = [];
   const note = (run: string): void => void (runs.push(run), times.push(cluster.now));
   await using _worker = mails.work(
@@ -73,7 +75,9 @@ test("a daily schedule runs on each day of a year", async () => {
 
 test("a handler that waits keeps its job for decades", async () => {
   await using cluster = testCluster();
-  const [mails, sent, onError] = [cluster.queue("mails"), Promise.withResolvers<void>(), vi.fn()];
+  const mails = cluster.queue("mails");
+  const sent = Promise.withResolvers<void>();
+  const onError = vi.fn();
   const send = vi.fn(() => sent.promise);
   mails.work(send, { onError });
   await mails.add("hello");
@@ -98,7 +102,8 @@ test("a subscription continues over a restart and a jump of the clock, and ends 
 
 test("close tells running handlers, and later calls fail", async () => {
   const cluster = testCluster();
-  const [mails, signals] = [cluster.queue("mails"), [] as AbortSignal[]];
+  const mails = cluster.queue("mails");
+  const signals = [] as AbortSignal[];
   const worker = mails.work(({ signal }) => new Promise(() => signals.push(signal)), { onError: () => undefined });
   await mails.add("hello");
   await cluster.advance(0);

@@ -53,7 +53,8 @@ test("a computation between a timer and its tick does not count as time to answe
 test("an answer that has arrived counts, even if its deadline has passed meanwhile", async () => {
   const cluster = new ScriptedCluster();
   cluster.open();
-  const [put, get] = [cluster.put("a", "1", { deadlineMs: 100 }), cluster.get("b", { deadlineMs: 100 })];
+  const put = cluster.put("a", "1", { deadlineMs: 100 });
+  const get = cluster.get("b", { deadlineMs: 100 });
   for (const answer of cluster.choose(...cluster.turn())) cluster.session.post(1, answer);
   cluster.wait(1000);
   await put;

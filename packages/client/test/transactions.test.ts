@@ -204,7 +204,8 @@ test("a closing client aborts open transactions, except those that are being com
         ? { kind: "Begun", sequence: message.sequence, transaction: times }
         : obeys(message, times),
   );
-  const [open, committing] = [await answerTo(client.begin()), await answerTo(client.begin())];
+  const open = await answerTo(client.begin());
+  const committing = await answerTo(client.begin());
   for (const transaction of [open, committing]) await answerTo(client.put(transaction, "city", "Vienna"));
   const unknown = client.commit(committing).catch((failure: unknown) => failure);
   client.close();

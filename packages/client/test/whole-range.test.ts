@@ -23,7 +23,8 @@ function newPages(compactions = 0, keyBytes = 1) {
     const records = allowed.slice(0, 2).map((key) => {
       return { key, value: key, createRevision: 2, modRevision: 2, version: 1, lease: 0n };
     });
-    const [more, endsEarly] = [rest.length > allowed.length, allowed.length > records.length];
+    const more = rest.length > allowed.length;
+    const endsEarly = allowed.length > records.length;
     return { revision, records, more, endsEarly, count: keys.length };
   };
   const read = async (request: RangeRequest): Promise<string> => {

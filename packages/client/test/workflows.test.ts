@@ -88,7 +88,8 @@ describe("a step", () => {
         run.step("try", ({ key, attempt }) => (seen.push(key), attempt > failures ? attempt : fail(new Error("down")))),
       { concurrency: 1 },
     );
-    const [slow, quick] = [await flow.start(2, { id: "slow" }), await flow.start(0, { id: "quick" })];
+    const slow = await flow.start(2, { id: "slow" });
+    const quick = await flow.start(0, { id: "quick" });
     expect(await quick.result()).toBe(1);
     expect(await flow.get("slow")).toMatchObject({
       state: "waiting",
@@ -108,7 +109,8 @@ describe("a step", () => {
     }
     await using cluster = testCluster({ machines: [seats] });
     const caught: unknown[][] = [];
-    let [attempts, reason]: [number, unknown] = [0, undefined];
+    let attempts: number = 0;
+    let reason: unknown = undefined;
     const perform = async (run: Run): Promise<void> => {
       const hang = ({ signal }: { signal: AbortSignal }) => (
         signal.addEventListener("abort", () => (reason = signal.reason)),
@@ -137,7 +139,9 @@ describe("a step", () => {
 
   test("that wins a race wins it in a replay, and a loser is aborted at the end", async () => {
     await using cluster = testCluster();
-    const [gate, winners, signals] = [Promise.withResolvers<string>(), [] as unknown[], [] as AbortSignal[]];
+    const gate = Promise.withResolvers<string>();
+    const winners = [] as unknown[];
+    const signals = [] as AbortSignal[];
     const flow = cluster.workflow("flow", async (run) => {
       const steps = [run.step("slow", () => gate.promise), run.step("quick", () => "quick")];
       winners.push(await Promise.race(steps));
@@ -202,7 +206,8 @@ describe("a run", () => {
 
   test("is handed over at a close, and what its first instance returns later does not count", async () => {
     await using cluster = testCluster();
-    const [late, ran] = [Promise.withResolvers<string>(), [] as string[]];
+    const late = Promise.withResolvers<string>();
+    const ran = [] as string[];
     const define = (second: () => unknown) =>
       cluster.workflow("flow", async (run) => {
         await run.step("first", () => ran.push("first"));
@@ -302,7 +307,8 @@ describe("a run", () => {
 describe("a long run that waits", () => {
   test("is not replayed for each sleep, whichever instance wakes it", async () => {
     await using cluster = testCluster();
-    const [seen, attempts]: [number[], number[]] = [[], []];
+    const seen: number[] = [];
+    const attempts: number[] = [];
     let replays = 0;
     const perform = async (run: Run): Promise<number> => {
       replays += 1;
@@ -366,7 +372,8 @@ describe("changed code", () => {
     const { id, result } = await first.start();
     await cluster.advance(0);
     await first.close();
-    const [ran, errors] = [[] as string[], [] as unknown[]];
+    const ran = [] as string[];
+    const errors = [] as unknown[];
     const wrong = cluster.workflow("flow", steps(names, ran), { onError: (each) => errors.push(each) });
     await wrong.signal(id, "go");
     await cluster.advance(hourMs);

@@ -6,7 +6,8 @@ import * as Effect from "effect/Effect";
  * How often, and at which distance in milliseconds, the replicas are asked whether they have reached the same slot. One that is behind
  * may need another's snapshot, for which it alone waits a second.
  */
-const [tries, pauseMs] = [250, 20];
+const tries = 250;
+const pauseMs = 20;
 
 /** How often the snapshots are written if the log has grown meanwhile. */
 const maxRounds = 5;

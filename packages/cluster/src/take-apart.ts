@@ -98,7 +98,8 @@ async function takeApart(
   // The log knows the members, so the folder of a single node names no others.
   const { joined: _joined, left: _left, ...ofOne } = marker;
   // A full disk has no room to write the old marker again, but a copy can still be renamed.
-  const [path, earlier] = [join(folder, "cluster.json"), join(folder, "cluster.json.whole")];
+  const path = join(folder, "cluster.json");
+  const earlier = join(folder, "cluster.json.whole");
   await cp(path, earlier);
   syncCopiedFile(earlier);
   nodeFiles().syncFolder(folder);

@@ -41,13 +41,13 @@ describe("a call that does not end", () => {
     ["exit", "exit", /ended its thread with the code 3/],
   ] as const)("%s fails alone", async (call, reason, stack) => {
     await using cluster = await start({ callLimitMs: 1500 });
-    const [client, store] = [cluster.clientOf(careless), cluster.client()];
-    const [lock, { leader }] = [await store.lock("held"), await cluster.status()];
-    const [before, failing, after] = [
-      client.order(undefined, patient),
-      client[call](undefined, patient),
-      client.order(undefined, patient),
-    ];
+    const client = cluster.clientOf(careless);
+    const store = cluster.client();
+    const lock = await store.lock("held");
+    const { leader } = await cluster.status();
+    const before = client.order(undefined, patient);
+    const failing = client[call](undefined, patient);
+    const after = client.order(undefined, patient);
     const failure = await failing.catch((thrown: unknown) => thrown);
     expect(failure).toBeInstanceOf(CallAborted);
     expect(failure).toMatchObject({ machine: "careless", call, reason, stack: expect.stringMatching(stack) });

@@ -86,4 +86,5 @@ const shopWith = (cents: number) =>
   });
 
 /** The same machine before and after its author has edited a command. */
-export const [shop, editedShop] = [shopWith(5000), shopWith(5150)];
+export const shop = shopWith(5000);
+export const editedShop = shopWith(5150);

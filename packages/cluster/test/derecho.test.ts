@@ -9,7 +9,9 @@ import { patient } from "./load.ts";
 
 test("a reader gets no more messages after its signal has fired, or its client has closed", async () => {
   await using cluster = await Cluster.start({ protocol: "derecho", nodes: 1, placement: "cluster" });
-  const [member, stopping, got] = [cluster.multicast(1), new AbortController(), [] as string[]];
+  const member = cluster.multicast(1);
+  const stopping = new AbortController();
+  const got = [] as string[];
   await member.send(["a", "b"], patient);
   for await (const message of member.messages({ signal: stopping.signal })) stopping.abort(got.push(message));
   for await (const message of member.messages()) if (got.push(message)) member.close();

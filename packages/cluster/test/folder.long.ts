@@ -40,7 +40,8 @@ async function losses(options: ClusterOptions): Promise<readonly string[]> {
 test("a node with the wrong key does not start, and starts again with the right one", async () => {
   const byzantine = { protocol: "byzantine", nodes: 4, signatures: "inline" } as const;
   await use(byzantine);
-  const [key, another] = [join(data, "node-2", "key.pem"), join(data, "node-3", "key.pem")];
+  const key = join(data, "node-2", "key.pem");
+  const another = join(data, "node-3", "key.pem");
   copyFileSync(key, join(data, "away"));
   copyFileSync(another, key);
   const exchanged = [expect.stringContaining(`${key}: contains another key than that of node 2`)];
@@ -64,7 +65,9 @@ test("a folder keeps the name of its cluster", async () => {
 
 test("the acceptor's log of another node is refused with both names, and the right log opens", async () => {
   await use();
-  const [own, another, away] = [join(data, "node-1/acceptor"), join(data, "node-3/acceptor"), join(data, "away")];
+  const own = join(data, "node-1/acceptor");
+  const another = join(data, "node-3/acceptor");
+  const away = join(data, "away");
   renameSync(own, away);
   cpSync(another, own, { recursive: true });
   expect(await losses({})).toEqual([

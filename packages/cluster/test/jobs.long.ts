@@ -24,7 +24,8 @@ async function listed<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
 describe("a queue", () => {
   test("gives its jobs in order to a worker that was waiting, with their data unchanged", async () => {
     const queue = cluster.queue<unknown>("order");
-    const [seen, errors]: [unknown[], unknown[]] = [[], []];
+    const seen: unknown[] = [];
+    const errors: unknown[] = [];
     await using _ = queue.work(({ data }) => seen.push(data), { onError: (error) => errors.push(error) });
     const jobs = [1, "zwölf", undefined, new Map([[new Date(5), Uint8Array.of(0, 200)]]), { big: 2n ** 70n }];
     await Promise.all(jobs.map((data) => queue.add(data)));
@@ -115,7 +116,8 @@ describe("a queue", () => {
     await stopped.next();
     stopping.abort();
     await expect(stopped.next()).rejects.toThrow("cancelled");
-    const [seen, removals]: [number[], Promise<boolean>[]] = [[], []];
+    const seen: number[] = [];
+    const removals: Promise<boolean>[] = [];
     for await (const { id, data } of queue.deadLetters()) {
       seen.push(data);
       removals.push(queue.remove(id));
@@ -202,7 +204,8 @@ describe("a queue", () => {
 
   test("does not start a job that was lost while its schema checked it", async () => {
     await cluster.queue("slow schema").add("data");
-    const [checking, checked] = [Promise.withResolvers<void>(), Promise.withResolvers<{ value: string }>()];
+    const checking = Promise.withResolvers<void>();
+    const checked = Promise.withResolvers<{ value: string }>();
     const validate = () => (checking.resolve(), checked.promise);
     const queue = cluster.queue("slow schema", { schema: { "~standard": { validate } } as never });
     const handler = vi.fn<() => void>();
@@ -281,7 +284,8 @@ test("queues and schedules work with Effect", async () => {
 test("a scope waits for the finalizers of a handler that has lost its job", async () => {
   await using own = await Cluster.start({ nodes: 1, placement: "cluster" });
   const queue = queueOf<number>(own, "finalizers");
-  const [started, ended] = [Promise.withResolvers<void>(), [] as string[]];
+  const started = Promise.withResolvers<void>();
+  const ended = [] as string[];
   const closed = started.promise.then(() => own.close());
   // The finalizer ends a round trip after the program has begun to close its scope.
   const finalizer = Effect.promise(() => closed.then(() => cluster.queue("effects").counts()));
@@ -304,7 +308,8 @@ test("a job goes on if the session of its worker has expired when it extends its
   await using own = await Cluster.start({ nodes: 1, placement: "cluster" });
   const queue = own.queue<number>("long", { attempts: 1 });
   await queue.add(1);
-  const [started, reported] = [Promise.withResolvers<AbortSignal>(), Promise.withResolvers<unknown>()];
+  const started = Promise.withResolvers<AbortSignal>();
+  const reported = Promise.withResolvers<unknown>();
   const handle = ({ signal }: Job<number>) => (started.resolve(signal), reported.promise);
   await using _ = queue.work(handle, { concurrency: 2, visibilityTimeoutMs: 6000, onError: reported.resolve });
   const signal = await started.promise;

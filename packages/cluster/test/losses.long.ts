@@ -120,7 +120,9 @@ test("a role whose log is damaged before its end stays down, and the notice name
 
 test("a node with an old copy of its folder stays down until it has the right one again", async () => {
   const data = await usedFolder();
-  const [folder, copy, away] = [join(data, "node-2"), join(data, "copy"), join(data, "away")];
+  const folder = join(data, "node-2");
+  const copy = join(data, "copy");
+  const away = join(data, "away");
   cpSync(folder, copy, { recursive: true });
   const { cluster } = await start({ data });
   await using _closes = cluster;
@@ -237,7 +239,9 @@ describe("a cluster", () => {
       thread: 0,
       status: { membership, members, lives, life },
     });
-    const [first, other, anew] = [report(1, 2, "1,2", "0,0"), report(3, 1, "1,2,3", "0,0,0"), report(2, 0, "", "", 7)];
+    const first = report(1, 2, "1,2", "0,0");
+    const other = report(3, 1, "1,2,3", "0,0,0");
+    const anew = report(2, 0, "", "", 7);
     expect(lostViewOf([first, other, anew])).toEqual([
       expect.stringContaining("the last view has the nodes 1, 2, and the logs of 2 are lost"),
     ]);

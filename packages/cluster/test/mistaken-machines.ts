@@ -9,7 +9,8 @@ const shop = (fee: number) =>
   });
 
 /** Two machines with the same name and version. */
-export const [free, paid] = [shop(0), shop(5)];
+export const free = shop(0);
+export const paid = shop(5);
 
 /** It ends the executor's thread. */
 export const exiting = defineMachine(import.meta, {

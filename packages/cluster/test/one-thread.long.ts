@@ -79,7 +79,8 @@ test("if a state machine hangs, killing one node ends the thread, and the other 
   await using cluster = await Cluster.start({ placement, machine, onNotice: (notice) => notices.push(notice) });
   const client = cluster.machineClient(jsonCodec<number, number, CounterQuery, number>());
   expect(await client.command(5, patient)).toBe(5);
-  const [sign, giveUp] = [join(newFolder(), "hangs"), new AbortController()];
+  const sign = join(newFolder(), "hangs");
+  const giveUp = new AbortController();
   const hanging = client.query({ hangsAfterWriting: sign }, { ...patient, signal: giveUp.signal });
   await vi.waitUntil(() => existsSync(sign), soon);
   giveUp.abort();

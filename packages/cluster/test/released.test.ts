@@ -148,7 +148,8 @@ test("machines of 80e01a96 need their code once, and then open whole without it"
   notices.length = 0;
   {
     await using cluster = await Cluster.start({ ...options, machines: [seats] });
-    const [client, mails] = [cluster.clientOf(seats), cluster.queue("mails")];
+    const client = cluster.clientOf(seats);
+    const mails = cluster.queue("mails");
     await expect.poll(() => client.expired(undefined, patient)).toEqual(["gone", "soon"]);
     await expect(client.hold({ seat: "last", ms: 1 }, patient)).rejects.toBeInstanceOf(SoldOut);
     expect(await client.heldAtUpgrade(undefined, patient)).toBeGreaterThanOrEqual(3);

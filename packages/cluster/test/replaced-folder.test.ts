@@ -6,7 +6,9 @@ import { newFolder } from "./folders.ts";
 
 test("a copy that replaces the folder of a running cluster gets no write, and starts only if it lacks none", async () => {
   const above = newFolder();
-  const [data, copy, old] = [join(above, "data"), join(above, "copy"), join(above, "old")];
+  const data = join(above, "data");
+  const copy = join(above, "copy");
+  const old = join(above, "old");
   const notices: string[] = [];
   const start = () => Cluster.start({ data, nodes: 1, placement: "cluster", onNotice: (each) => notices.push(each) });
   const swap = (one: string, other: string): void => {

@@ -33,7 +33,8 @@ test("a new store begins at revision 1, and each write of any kind adds one", as
 });
 
 test("a watch reports every change once and in order while nodes fail, and reports progress", async () => {
-  const [writer, reader] = [cluster.client(), cluster.client()];
+  const writer = cluster.client();
+  const reader = cluster.client();
   const range = { key: bytes("w/"), end: bytes("w0") };
   const { revision: from } = await reader.range(range, patient);
   const changes = reader.changes({ ...range, from: from + 1, previous: true });
@@ -121,7 +122,8 @@ test("a lease that is not renewed ends with its keys, even if its leader is gone
 });
 
 test("when a client disappears, the next one gets its place in a semaphore, and watches report that its entry is gone", async () => {
-  const [gone, client] = [cluster.client(), cluster.client()];
+  const gone = cluster.client();
+  const client = cluster.client();
   const options = { size: 1, ttlMs: 1000 };
   const lost = await gone.semaphore("uploads", options);
   await gone.register("services/billing", "10.0.0.4:8080", { ttlMs: options.ttlMs });

@@ -16,7 +16,8 @@ async function next(changes: AsyncIterator<Change>, key: string, value: string |
 
 test("a watch continues while nodes fail, and a later one can begin where it ended", async () => {
   await using cluster = await Cluster.start({ nodes: 3, placement: "node" });
-  const [writer, reader] = [cluster.client(), cluster.client()];
+  const writer = cluster.client();
+  const reader = cluster.client();
   await writer.put("config/a", "1", patient);
   await writer.put("other", "1", patient);
   const changes = reader.watch("config/");

@@ -7,7 +7,9 @@ import { newFolder } from "./folders.ts";
 test("a thousand runs survive a failover and a restart, and no stored step runs again", async () => {
   const options = { data: newFolder(), placement: "cluster" } as const;
   const ids = Array.from({ length: 1000 }, (_, index) => index);
-  const [charged, halfway, shipped] = [new Set<string>(), Promise.withResolvers<void>(), [] as string[]];
+  const charged = new Set<string>();
+  const halfway = Promise.withResolvers<void>();
+  const shipped = [] as string[];
   const perform = async (run: Run, order: number): Promise<number> => {
     const price = await run.step("charge", ({ key }) => {
       if (charged.add(key).size === 500) halfway.resolve();

@@ -52,9 +52,13 @@ export class Waiting {
 
   /** The node with the most waiting messages. `node` wins a tie. */
   most(node: number): number {
-    let [most, mostMessages] = [node, this.#shares.get(node)?.messages ?? 0];
+    let most = node;
+    let mostMessages = this.#shares.get(node)?.messages ?? 0;
     for (const [other, { messages }] of this.#shares) {
-      if (messages > mostMessages) [most, mostMessages] = [other, messages];
+      if (messages > mostMessages) {
+        most = other;
+        mostMessages = messages;
+      }
     }
     return most;
   }

@@ -12,7 +12,10 @@ const nothing = { batch: new Uint8Array(0), answers: [], lacks: [], code: [], li
 function inCharge(wakeInMs = Infinity) {
   const machine = new StoreWithMachines(newStore());
   const replica = new Replica({ machine, node: 1 });
-  const [clock, proposed, replies, turns] = [{ nowMs: 0 }, [] as Request[], [] as string[], [] as Turn[]];
+  const clock = { nowMs: 0 };
+  const proposed = [] as Request[];
+  const replies = [] as string[];
+  const turns = [] as Turn[];
   const results: (() => void)[] = [];
   const run = (turn: Turn, done: (result: TurnResult) => void): void => {
     turns.push(turn);
@@ -69,12 +72,14 @@ test("an executor with a distant timer soon looks at the wall clock again", () =
 });
 
 test("after an overload, fewer parts are repeated soon, also if earlier ones are applied meanwhile", () => {
-  let [nowMs, count] = [0, 0];
+  let nowMs = 0;
+  let count = 0;
   const batches = new Batches({ epoch: 1, from: 0, propose: () => (count += 1), nowMs: () => nowMs, partBytes: 100 });
   for (let each = 0; each < 8; each++) batches.add(endOfList);
   batches.overloaded();
   batches.applied(1);
-  [nowMs, count] = [50, 0];
+  nowMs = 50;
+  count = 0;
   batches.repeatIfDue();
   expect(count).toBe(5);
 });

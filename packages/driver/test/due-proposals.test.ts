@@ -11,7 +11,8 @@ function leased(count = 1n) {
   const machine = newStore();
   const replica = new Replica({ machine, node: 1 });
   const sender = { client: 56, replyTo: 1 };
-  let [ticks, sequence] = [0, 0];
+  let ticks = 0;
+  let sequence = 0;
   const proposed: Uint8Array[] = [];
   const proposals = new DueProposals(replica, {
     clock: () => ticks,
@@ -33,7 +34,8 @@ function leased(count = 1n) {
   return {
     proposed,
     ask(write: (query: ByteWriter) => void): ByteReader {
-      const [query, reply] = [new ByteWriter(), new ByteWriter()];
+      const query = new ByteWriter();
+      const reply = new ByteWriter();
       write(query);
       machine.query(new ByteReader(query.view()), reply);
       return new ByteReader(reply.view());

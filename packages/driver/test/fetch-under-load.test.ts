@@ -30,7 +30,8 @@ function write(stage: LearnerStage, count: number): void {
 }
 
 test("a fetch that is slower than the writes finishes, and the log after the snapshot stays", () => {
-  const [source, behind] = [newSource(), newStage(2)];
+  const source = newSource();
+  const behind = newStage(2);
   behind.fallBehind(source);
   while (behind.exchange(source)) write(source, 6);
   expect(behind.replication.status()).toMatchObject({ snapshotsInstalled: 1 });

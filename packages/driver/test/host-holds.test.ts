@@ -5,7 +5,8 @@ import { newCodec, readFrame } from "@synod/wire";
 import { expect, test } from "vitest";
 import { Host } from "../src/index.ts";
 
-const [here, there] = [addressOf("proposer", 1), addressOf("acceptor", 2)];
+const here = addressOf("proposer", 1);
+const there = addressOf("acceptor", 2);
 const codec = newCodec<multi.Message>(multi.layout);
 const accept: multi.Message = { kind: "Accept", ballot: 1, slot: 1, commitPoint: 0, value: Uint8Array.of(1) };
 const probe: multi.Message = { kind: "Probe", round: 1 };

@@ -6,7 +6,9 @@ import { expect, test } from "vitest";
 import { Host } from "../src/index.ts";
 
 const codec = newCodec(multi.layout);
-const [learner, second, third] = [addressOf("learner", 1), addressOf("acceptor", 2), addressOf("acceptor", 3)];
+const learner = addressOf("learner", 1);
+const second = addressOf("acceptor", 2);
+const third = addressOf("acceptor", 3);
 const inner = 100;
 
 /** The host of node 1, whose learner is in another thread. The endpoint of any other node is its number. */

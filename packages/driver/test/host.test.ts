@@ -244,7 +244,8 @@ test("an actor that is woken takes a turn", () => {
 });
 
 test("actors that keep each other busy end an overdue turn, so that their frames leave", () => {
-  let [pages, sentAfter] = [0, 0];
+  let pages = 0;
+  let sentAfter = 0;
   network.endpoint(2).receive(() => (sentAfter = pages));
   const host = new Host<multi.Message>({
     transport: network.endpoint(1),
@@ -255,7 +256,8 @@ test("actors that keep each other busy end an overdue turn, so that their frames
     later: (turn) => jobs.push(turn),
     isOverdue: () => pages >= 3,
   });
-  const [acceptor, learner] = [new Recorder(), new Recorder()];
+  const acceptor = new Recorder();
+  const learner = new Recorder();
   host.attach(here, acceptor);
   host.attach(beside, learner);
   acceptor.onTurn = () => host.send(here, beside, probe(pages));

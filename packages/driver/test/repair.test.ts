@@ -71,10 +71,8 @@ function restartedWith(letter: string) {
     intervalMs: 1000,
   };
   const snapshots = new MemorySnapshots(newMemorySnapshotArea(10_000_000));
-  const [earlier, stage] = [
-    new LearnerStage({ snapshotBytes: 2 ** 30 }),
-    new LearnerStage({ comparing, snapshots, snapshotBytes: 2 ** 30 }),
-  ];
+  const earlier = new LearnerStage({ snapshotBytes: 2 ** 30 });
+  const stage = new LearnerStage({ comparing, snapshots, snapshotBytes: 2 ** 30 });
   // The digest of this state takes several steps.
   const puts = (text: string) => Array.from({ length: 40 }, (_, at) => putValue(at + 2, `${at}`, text.repeat(100_000)));
   earlier.choose(opened(), ...puts("a"));
@@ -98,7 +96,8 @@ test.each([
 });
 
 test("the others learn of a difference that a replica finds only in its replay", () => {
-  const [right, wrong] = [restartedWith("a"), restartedWith("b")];
+  const right = restartedWith("a");
+  const wrong = restartedWith("b");
   for (const { log, stage } of [right, wrong]) {
     stage.choose(...log);
     stage.work();

@@ -176,10 +176,8 @@ test("the acceptors get the members at the slot of a snapshot, although they cha
 });
 
 test("a snapshot with a damaged history of memberships is refused", () => {
-  const [peer, behind] = [
-    withSnapshot(4, { hasMemberships: true }),
-    new LearnerStage({ node: 2, hasMemberships: true }),
-  ];
+  const peer = withSnapshot(4, { hasMemberships: true });
+  const behind = new LearnerStage({ node: 2, hasMemberships: true });
   behind.fallBehind(peer);
   behind.fetch(peer, (part) => (part.offset > 0 ? part : { ...part, bytes: part.bytes.slice().fill(0xff, 4, 12) }));
   behind.work();

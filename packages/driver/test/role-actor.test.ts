@@ -7,7 +7,8 @@ import { codec, failure, ScriptedRole, vote, type Delivery, type Entry, type Mes
 const ofSnapshot = new StorageError("io", "a snapshot", "made to fail");
 
 function start() {
-  const [failed, snapshot] = [vi.fn(), vi.fn(() => true)];
+  const failed = vi.fn();
+  const snapshot = vi.fn(() => true);
   const log = new MemoryLog(newMemoryLogArea());
   log.sync = (done) => done(failure);
   let front: Front<Message, Entry, Delivery>;

@@ -96,7 +96,8 @@ test("a large value reaches many watches in slices, and the late ones miss no ch
   stage.work();
   const firstRevisions = () =>
     stage.sent.flatMap(({ message }) => {
-      const [reader, found] = [new ReplyReader(), [] as unknown[]];
+      const reader = new ReplyReader();
+      const found = [] as unknown[];
       if (message.kind === "Response" && reader.read(message.reply).kind === "read")
         reader.visit({ reply: (_, page) => found.push(readHistory(page).changes[0]?.revision), refused() {} });
       return found;

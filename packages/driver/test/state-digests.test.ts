@@ -5,7 +5,8 @@ import { StateDigests } from "../src/comparison/state-digests.ts";
 
 // The states of simulated runs are so small that a digest takes one step.
 test("a digest in many steps covers the state of its beginning, while commands, compactions and snapshots go on", () => {
-  const [busy, quiet] = [newStore(), newStore()];
+  const busy = newStore();
+  const quiet = newStore();
   let slot = 0;
   const apply = (write: (command: ByteWriter) => void): void => {
     const command = new ByteWriter();

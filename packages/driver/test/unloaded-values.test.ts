@@ -8,14 +8,17 @@ import { basename, join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { Driver, entryCodec } from "../src/internal.ts";
 
-const [leader, learner] = [addressOf("proposer", 1), addressOf("learner", 3)];
+const leader = addressOf("proposer", 1);
+const learner = addressOf("learner", 3);
 const firstSegment = join("log", "0000000000000001.log");
 const valueOf = (text: string): Uint8Array => new TextEncoder().encode(text.padEnd(400));
 
 /** By default, each value fills a segment. */
 function acceptor(files = new FaultyFiles(), segmentBytes = 1) {
   const log = new FileLog("log", "acceptor", files);
-  const [sent, failures, damages]: [multi.Message[], StorageError[], StorageError[]] = [[], [], []];
+  const sent: multi.Message[] = [];
+  const failures: StorageError[] = [];
+  const damages: StorageError[] = [];
   const driver = new Driver<multi.Message, multi.Entry, unknown>({
     role: new multi.Acceptor(multi.configurationOf(3, { isThrifty: true }), 2),
     log,

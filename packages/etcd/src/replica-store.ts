@@ -92,7 +92,8 @@ export class ReplicaStore implements ReplicatedStore {
     };
     if (ask()) return promise;
     const end = (): void => void ask(true);
-    const [unfollow, timer] = [this.#replica.follow(ask), setTimeout(end, maxWaitMs).unref()];
+    const unfollow = this.#replica.follow(ask);
+    const timer = setTimeout(end, maxWaitMs).unref();
     signal?.addEventListener("abort", end);
     try {
       return await promise;

@@ -62,7 +62,8 @@ test("a token expires after 24 hours", async () => {
 });
 
 test("another node learns by itself that a user was deleted", async () => {
-  const [other, user] = [await otherServer(), { name: "ada", password: "ada" }];
+  const other = await otherServer();
+  const user = { name: "ada", password: "ada" };
   await post(server, "auth/user/add", user, token);
   const own = await login(other, user);
   expect(await readError(other, own)).toBe("etcdserver: permission denied");
@@ -97,7 +98,8 @@ test("two nodes that change the accounts at once keep both changes", async () =>
 
 test("a late answer does not bring back earlier accounts", async () => {
   const store = storeOf(server.store);
-  const [access, earlier] = [newAccess({}, store), await store.accounts()];
+  const access = newAccess({}, store);
+  const earlier = await store.accounts();
   const late = Promise.withResolvers<typeof earlier>();
   vi.spyOn(store, "accounts").mockReturnValueOnce(late.promise);
   const refreshed = access.refresh();

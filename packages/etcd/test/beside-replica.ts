@@ -37,7 +37,8 @@ export function newNode() {
   }
 
   const command: Answer = async (encode, decode) => {
-    const [bytes, reply] = [bytesOf(encode), new ByteWriter()];
+    const bytes = bytesOf(encode);
+    const reply = new ByteWriter();
     others.machine.apply(new ByteReader(bytes), reply, ++slot);
     missed.push([bytes, slot]);
     if (!state.isBehind) catchUp();

@@ -76,7 +76,9 @@ function brokenRules(file: Buffer): readonly string[] {
   /** Returns the keys below a page, and its distance from the leaves. */
   function visit(number: number, isRoot: boolean): { keys: Buffer[]; height: number } {
     const at = number * pageBytes;
-    const [isLeaf, count, overflow] = [file[at + 8] === 2, file.readUInt16LE(at + 10), file.readUInt32LE(at + 12)];
+    const isLeaf = file[at + 8] === 2;
+    const count = file.readUInt16LE(at + 10);
+    const overflow = file.readUInt32LE(at + 12);
     const need = (holds: boolean, rule: string): void => void (holds || broken.push(`page ${number}: ${rule}`));
     for (let each = 0; each <= overflow; each++) used.push(number + each);
     need(numberAt(at) === number, "knows its number");

@@ -14,7 +14,8 @@ import { startSynod } from "./synod-server.ts";
 import { Store, storeOf } from "../src/store.ts";
 import { callWith, newContext } from "./beside-replica.ts";
 
-const [key, end] = [Buffer.from("a"), Buffer.from("z")];
+const key = Buffer.from("a");
+const end = Buffer.from("z");
 
 test("a cancelled list does not read even its first page", async () => {
   const { context } = newContext();
@@ -76,11 +77,14 @@ test("a cancelled transaction stops reading its list", async () => {
 });
 
 test("a signal calls the same listeners as an AbortSignal", () => {
-  const [own, controller] = [new CloseSignal(), new AbortController()];
+  const own = new CloseSignal();
+  const controller = new AbortController();
   const calls = [own, controller.signal].map((signal) => {
     const called: string[] = [];
     const listenerOf = (name: string) => () => void called.push(`${name} ${signal.aborted}`);
-    const [twice, removed, removedLate] = [listenerOf("twice"), listenerOf("removed"), listenerOf("removed late")];
+    const twice = listenerOf("twice");
+    const removed = listenerOf("removed");
+    const removedLate = listenerOf("removed late");
     const remove = () => signal.removeEventListener("abort", removedLate);
     for (const listener of [twice, removed, remove, removedLate, twice]) signal.addEventListener("abort", listener);
     signal.removeEventListener("abort", removed);

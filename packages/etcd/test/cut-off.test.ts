@@ -25,7 +25,8 @@ let leaders: number[] = [];
 let server: EtcdServer;
 let client: RawClient;
 beforeEach(async () => {
-  [node, leaders] = [newNode(), []];
+  node = newNode();
+  leaders = [];
   await node.put(["a"]);
   node.state.hasMajority = false;
   const status = async () => ({ leader: leaders.shift() ?? 0, roles: [], sentMessages: 0 });

@@ -51,14 +51,16 @@ test.for(["cancel", "disconnect"] as const)(
 );
 
 test("a list that is cancelled after its last page frees all of them", async () => {
-  const [pages, last] = [newPages(), Promise.withResolvers<void>()];
+  const pages = newPages();
+  const last = Promise.withResolvers<void>();
   await (await begin(listOf(pages, () => last.promise))).cancel();
   last.resolve();
   await expect.poll(() => areFreed(pages)).toEqual([true, true, true]);
 });
 
 test("a list that fails between its pages frees them, over gRPC and as JSON", async () => {
-  const [binary, json] = [newPages(), newPages()];
+  const binary = newPages();
+  const json = newPages();
   const fail = () => Promise.reject(new GrpcError(codes.cancelled, "cancelled"));
   await begin(listOf(binary, fail));
   await expect(listOf(json, fail).callJson({}, {} as Call)).rejects.toThrow("cancelled");

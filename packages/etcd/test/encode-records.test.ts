@@ -26,7 +26,8 @@ function pageOf(records: readonly KeyRecord[]) {
   return readEncodedPage(new ByteReader(reply.view())).records;
 }
 
-const [key, value] = [Buffer.from("k"), Buffer.from("v")];
+const key = Buffer.from("k");
+const value = Buffer.from("v");
 const plain = { key, value, createRevision: 2, modRevision: 300, version: 4, lease: 0n };
 const numbered = (length: number) => Buffer.from(Array.from({ length }, (_, index) => index % 251));
 

@@ -27,10 +27,12 @@ export function fedConnection(open: (stream: Http2Stream) => void = () => undefi
   /** Resolves with all frames of the server, once it has handled what it can without waiting. */
   const frames = async (): Promise<readonly Frame[]> => {
     await new Promise((resolve) => setImmediate(resolve));
-    const [bytes, all] = [Buffer.concat(sent), [] as Frame[]];
+    const bytes = Buffer.concat(sent);
+    const all = [] as Frame[];
     for (let at = 0; at < bytes.length; at += 9 + bytes.readUIntBE(at, 3)) {
       const content = bytes.subarray(at + 9, at + 9 + bytes.readUIntBE(at, 3));
-      const [type, flag] = [bytes.readUInt8(at + 3), bytes.readUInt8(at + 4)];
+      const type = bytes.readUInt8(at + 3);
+      const flag = bytes.readUInt8(at + 4);
       all.push({ type, flag, stream: bytes.readUInt32BE(at + 5), content });
     }
     return all;

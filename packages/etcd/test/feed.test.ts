@@ -19,7 +19,8 @@ const numbers = { createRevision: 2, modRevision: 2, version: 1, lease: 0n };
 /** A store whose changes are those that the test tells. Each read waits for one revision. */
 function newStore() {
   /** The reads of the feed, and those of single watches. */
-  const [followed, asked]: [string[], string[]] = [[], []];
+  const followed: string[] = [];
+  const asked: string[] = [];
   const log: { readonly revision: number; readonly changes: readonly KeyChange[] }[] = [];
   const waiting: (() => void)[] = [];
   const history: Store["history"] = async ({ key, end, from, previous, mayWait }, { signal, isLong } = {}) => {
@@ -78,7 +79,9 @@ test("the feed reads only the range that contains all watches", async () => {
   const { feed, followed, tell } = newStore();
   await feed.reach(5);
   expect([feed.position, followed]).toEqual([5, []]);
-  const [first, inner, last] = [follower("b", "d"), follower("c"), follower("x")];
+  const first = follower("b", "d");
+  const inner = follower("c");
+  const last = follower("x");
   feed.join(first);
   feed.join(inner);
   expect(followed).toEqual([`"b" to "d" from 6`]);
@@ -228,7 +231,8 @@ test("the watches of a stream send their backlogs one message at a time, and a n
 test("a watch that has sent its backlog or was closed does not count as one that waits", async () => {
   const { context, feed, tell, tellAll } = newStore();
   await feed.reach(5);
-  const [done, closed] = [slowWatch(context, "a"), slowWatch(context, "a")];
+  const done = slowWatch(context, "a");
+  const closed = slowWatch(context, "a");
   slowWatch(context, "b");
   await settled();
   await tell(6, "a");
@@ -271,7 +275,8 @@ test("a watch keeps changes while its client is busy, sends them in order, and r
 test("after 16 MiB, the watch that has waited longest reads from the store, from its first unsent change on", async () => {
   const { context, feed, asked, tellAll } = newStore();
   await feed.reach(5);
-  const [first, second] = [slowWatch(context, "a"), slowWatch(context, "b")];
+  const first = slowWatch(context, "a");
+  const second = slowWatch(context, "b");
   await settled();
   const value = Buffer.alloc(5 * 1024 * 1024);
   await tellAll(40, ["a"], value);

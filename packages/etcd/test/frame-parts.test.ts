@@ -34,7 +34,8 @@ test("a message in parts is counted whole, and its sender must wait if its last 
 });
 
 test.each([false, true])("watches send one copy of a long event; with fragments: %s", async (fragment) => {
-  const [closing, created] = [new AbortController(), Promise.withResolvers<void>()];
+  const closing = new AbortController();
+  const created = Promise.withResolvers<void>();
   const { signal } = closing;
   const record = {
     key: Buffer.from("a"),

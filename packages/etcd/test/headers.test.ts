@@ -22,8 +22,10 @@ test("a client may not make the table of headers larger than announced", () => {
 });
 
 test("repeated answers keep their meaning while the client's table grows, and after it has shrunk", () => {
-  const [writer, reader] = [new HeaderWriter(), new HeaderReader()];
-  const [head, end] = [[{ name: "content-type", value: "application/grpc" }], [{ name: "grpc-status", value: "0" }]];
+  const writer = new HeaderWriter();
+  const reader = new HeaderReader();
+  const head = [{ name: "content-type", value: "application/grpc" }];
+  const end = [{ name: "grpc-status", value: "0" }];
   const answers = [head, head, end, head, end];
   expect(answers.map((each) => reader.read(writer.write(each)))).toEqual(answers);
   writer.resize(0);

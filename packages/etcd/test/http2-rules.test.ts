@@ -23,7 +23,8 @@ const headers = (id: number, content: Buffer, flag = 0): Buffer =>
 const data = (id: number, content: Buffer, flag = 0): Buffer => frame(frameTypes.data, flag, id, content);
 const reset = (id: number): Buffer => frame(frameTypes.reset, 0, id, numbers(errorCodes.cancel));
 const window = (id: number, added: number): Buffer => frame(frameTypes.window, 0, id, numbers(added));
-const [open, whole] = [headers(1, post("/")), headers(1, post("/"), flags.endStream)];
+const open = headers(1, post("/"));
+const whole = headers(1, post("/"), flags.endStream);
 
 function begun(onStream?: (stream: Http2Stream) => void) {
   const client = fedConnection(onStream);
@@ -107,7 +108,8 @@ function withMethods() {
     unary("/unary", ["/v3/unary"], PutRequest, PutRequest, handle),
     stream("/stream", ["/v3/stream"], PutRequest, PutRequest, async (all) => void (await handle(await firstOf(all)))),
   ];
-  const [byPath, gateway] = [new Map(methods.map((each) => [each.path, each])), new Gateway(methods, new Map())];
+  const byPath = new Map(methods.map((each) => [each.path, each]));
+  const gateway = new Gateway(methods, new Map());
   const client = begun((opened) =>
     opened.header(":path")?.startsWith("/v3/") === true ? serveHttp2(gateway, opened) : serveGrpc(byPath, opened),
   );
@@ -213,7 +215,8 @@ test("a connection that drains still takes the calls that are on their way", asy
   const judge = { handshaking: () => undefined, verdictOn: () => verdict };
   const { promise: arrived, resolve: onStream } = Promise.withResolvers<Http2Stream>();
   const listener = await Listener.open({ ...listening, judge, onStream, onRequest: (_, response) => response.end() });
-  const [grpc, http] = [connect(listener.port, "127.0.0.1"), connect(listener.port, "127.0.0.1")];
+  const grpc = connect(listener.port, "127.0.0.1");
+  const http = connect(listener.port, "127.0.0.1");
   const get = async (): Promise<string> => (
     http.write("GET / HTTP/1.1\r\nhost: a\r\n\r\n"),
     String(await once(http, "data"))

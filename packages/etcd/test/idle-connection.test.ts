@@ -27,7 +27,8 @@ test("a connection that never begins its TLS handshake does not keep the listene
   const ignore = (): void => undefined;
   const tls = { cert: "", key: "" };
   const listener = await Listener.open({ host: "127.0.0.1", port: 0, tls, onStream: ignore, onRequest: ignore });
-  const [silent, other] = [connect(listener.port, "127.0.0.1"), connect(listener.port, "127.0.0.1")];
+  const silent = connect(listener.port, "127.0.0.1");
+  const other = connect(listener.port, "127.0.0.1");
   // The listener accepts connections in order, so it has the first one when it has refused the second.
   await once(other.end("no handshake").resume(), "close");
   await Promise.all([listener.close(), once(silent.resume(), "close")]);

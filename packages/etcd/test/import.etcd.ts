@@ -105,7 +105,8 @@ test("the folder of a killed etcd is refused until etcd has applied its log", as
 
 test("a folder is refused only if a request in its log would change its database", async () => {
   const { etcd, synod } = await start();
-  const [key, missing] = [base64("key"), base64("missing")];
+  const key = base64("key");
+  const missing = base64("missing");
   const putIf = (compare: object) => post(etcd, "kv/txn", { compare: [compare], success: [{ request_put: { key } }] });
   await post(etcd, "lease/grant", { ID: "7", TTL: 600 });
   await put(etcd, "leased", "1", "7");
@@ -122,7 +123,8 @@ test("a folder is refused only if a request in its log would change its database
   await etcd.kill("SIGTERM");
   expect(await importFromEtcd(etcd.database, synod.store)).toMatchObject({ keys: 2, leases: 2 });
 
-  const [data, saved] = [join(etcd.folder, "data"), join(etcd.folder, "saved")];
+  const data = join(etcd.folder, "data");
+  const saved = join(etcd.folder, "saved");
   cpSync(data, saved, { recursive: true });
   for (const write of [
     () => putIf({ key, target: "MOD", mod_revision: 3 }),

@@ -430,7 +430,8 @@ test("a damaged file changes nothing, and neither does a database without etcd's
 });
 
 test("an etcd that was restored with --bump-revision is imported with its raised revision", async () => {
-  const [store, restored] = [await newStore(), { compacted: 1006, bumped: 1006 }];
+  const store = await newStore();
+  const restored = { compacted: 1006, bumped: 1006 };
   await expect(imported(store, await snapshotOf(history, { bumped: 1006 }))).rejects.toThrow("damaged");
   await imported(store, await snapshotOf(history, restored));
   expect(await stateOf(store)).toEqual([1006, "a=1 3 3 1", "b=2 2 4 2"]);

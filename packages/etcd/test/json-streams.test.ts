@@ -75,7 +75,8 @@ test("a long answer lets other work run, and later answers and errors wait for i
 
 test("other work runs between the many requests of one body", async () => {
   slowSteps();
-  let [taken, takenAtTurn] = [0, Infinity];
+  let taken = 0;
+  let takenAtTurn = Infinity;
   setImmediate(() => (takenAtTurn = taken));
   await serve((requests) => requests(() => void taken++), "{}".repeat(5000));
   expect([takenAtTurn < taken, taken]).toEqual([true, 5000]);
@@ -115,7 +116,8 @@ test("the server notices that an observer has left, also if it has sent more tha
 test.for(["1.1", "2"])("a server that closes completes a list that has begun over HTTP/%s", async (version) => {
   const server = await startSynod();
   for (const key of ["a1", "a2", "a3"]) await server.store.put(key, "v".repeat(800_000));
-  const [origin, path] = [`http://${server.endpoint}`, "/v3/kv/range"];
+  const origin = `http://${server.endpoint}`;
+  const path = "/v3/kv/range";
   const asked =
     version === "2"
       ? connectHttp2(origin).request({ ":method": "POST", ":path": path })

@@ -54,7 +54,8 @@ test("connections keep no pools", async () => {
 
 test("the first bytes of a connection, and its last headers, keep no pools", () =>
   expectFewPools(() => {
-    const [socket, reader] = [new PassThrough().end(new Uint8Array(100)), new HeaderReader()];
+    const socket = new PassThrough().end(new Uint8Array(100));
+    const reader = new HeaderReader();
     sniff(socket, () => undefined);
     reader.read(Buffer.from([128 + 3]));
     return [socket.read(), reader];

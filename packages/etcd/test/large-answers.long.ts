@@ -29,7 +29,8 @@ test("an answer in parts has the same bytes, and other work runs in between", as
   const responses = ranges.map((range) => ({ response_range: range }));
   const answer = { header: { revision: 5 }, succeeded: true, responses: [{ response_txn: { responses } }, {}] };
   expect(encodeFrameIfShort(TxnResponse, answer)).toBeUndefined();
-  let [turns, isDone] = [0, false];
+  let turns = 0;
+  let isDone = false;
   const count = (): void => void (isDone || (turns++, setImmediate(count)));
   count();
   const parts = [await new AnswerParts(TxnResponse).end(answer)].flat();
@@ -46,7 +47,8 @@ test("lists of any size that are sent at the same time each have their own recor
   }
   const clients = [new RawClient(server.port), new RawClient(server.port)];
   const read = async (client: RawClient, list: number): Promise<void> => {
-    const [key, end] = [Buffer.from(`${list}/`), Buffer.from(`${list}0`)];
+    const key = Buffer.from(`${list}/`);
+    const end = Buffer.from(`${list}0`);
     const answer = await client.call("/etcdserverpb.KV/Range", [RangeRequest, RangeResponse], { key, range_end: end });
     const expected = Buffer.alloc(100_000, list);
     expect(answer.kvs.map(({ value }) => expected.equals(value))).toEqual(Array(counts[list]).fill(true));
@@ -104,7 +106,8 @@ test("many short records are encoded in parts, and are the same in JSON", async 
 
 test("other work runs while a long answer is written as JSON", async () => {
   const list = unary("/list", ["/v3/list"], RangeRequest, RangeResponse, async () => ({ kvs: kvs(20_000, 3) }));
-  let [turns, isDone] = [0, false];
+  let turns = 0;
+  let isDone = false;
   const count = (): void => void (isDone || (turns++, setImmediate(count)));
   count();
   const writtenIn = new Set<number>();

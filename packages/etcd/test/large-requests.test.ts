@@ -140,7 +140,8 @@ test("without a leader, incomplete requests fail after 7 seconds, but not a call
 
 test("waiting calls that require a leader fail within a second of its loss, and new ones at once", async () => {
   let isPresent = true;
-  const [headers, leader] = [post("/put", "hasleader true"), leaderThat(() => isPresent)];
+  const headers = post("/put", "hasleader true");
+  const leader = leaderThat(() => isPresent);
   const client = clientWith(20, headers, leader);
   vi.advanceTimersByTime(2000);
   expect(await client.answered()).toEqual([]);
@@ -323,7 +324,8 @@ test("if admitted requests do not arrive although the client answers pings, as b
 });
 
 test("the requests of a frozen client, and of one that sends slowly, keep waiting", async () => {
-  const [frozen, slow] = [clientWith(20), clientWith(20)];
+  const frozen = clientWith(20);
+  const slow = clientWith(20);
   await slow.answerPings(10_000, () => slow.proceed(1));
   expect([(await frozen.admitted()).length, (await slow.admitted()).length]).toEqual([16, 16]);
 });

@@ -22,7 +22,8 @@ test("a revocation that arrives together with its cancellation leaves the lease"
 test("a watch whose stream ends during its creation does not join the feed, which it would never leave", async () => {
   const { context, ownStore } = newContext();
   const status = await ownStore.status();
-  const [asked, answered] = [Promise.withResolvers<void>(), Promise.withResolvers<StoreStatus>()];
+  const asked = Promise.withResolvers<void>();
+  const answered = Promise.withResolvers<StoreStatus>();
   vi.spyOn(ownStore, "status").mockImplementation(() => (asked.resolve(), answered.promise));
   const join = vi.spyOn(context.feed, "join");
   const [method] = watchMethods(context);

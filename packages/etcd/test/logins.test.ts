@@ -77,7 +77,8 @@ test("a list of leases for a user reads their keys together, and needs the permi
   for (const id of ids) await server.store.grantLease({ id, ttlSeconds: 60 });
   onTestFinished(async () => void (await Promise.all(ids.map((id) => server.store.revokeLease(id)))));
   const lease = Store.prototype.lease.bind(storeOf(server.store));
-  let [running, maxRunning] = [0, 0];
+  let running = 0;
+  let maxRunning = 0;
   const reads = vi.spyOn(Store.prototype, "lease").mockImplementation((...asked) => {
     maxRunning = Math.max(maxRunning, ++running);
     return lease(...asked).finally(() => running--);
@@ -140,7 +141,8 @@ test("a missing lease in the list of a transaction that does not run is no error
 });
 
 test("a grant replaces the one for the same range, and a revocation leaves others with the same first key", async () => {
-  const [single, range] = [{ key }, { key, range_end: base64("c") }];
+  const single = { key };
+  const range = { key, range_end: base64("c") };
   const grant = (perm: object) => asRoot("auth/role/grant", { name: "ranges", perm });
   const granted = async () => (await asRoot("auth/role/get", { role: "ranges" }))["perm"];
   await asRoot("auth/role/add", { name: "ranges" });

@@ -253,7 +253,9 @@ test.each([
   const { client, state } = await startBesideReplica();
   await putThrough(client);
   await read(client);
-  let [nowMs, inTurn, maxInTurn] = [performance.now(), 0, 0];
+  let nowMs = performance.now();
+  let inTurn = 0;
+  let maxInTurn = 0;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   onTestFinished(() => clock.mockRestore());
   state.onOwnRead = () => {

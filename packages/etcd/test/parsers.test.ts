@@ -334,7 +334,8 @@ test("a message in many tiny parts is copied only a few times", () => {
 });
 
 test("parts are joined without writing into the memory behind them", () => {
-  const [received, arrived] = [new Received(), Buffer.from("abcdef")];
+  const received = new Received();
+  const arrived = Buffer.from("abcdef");
   for (const part of ["1234", "5"]) received.add(Buffer.from(part));
   received.take(5);
   for (const part of [arrived.subarray(0, 2), Buffer.from("x")]) received.add(part);

@@ -52,7 +52,8 @@ test("many watches that are behind read from the store 32 at a time, and all get
 test("a stream stores the earlier changes of at most 8 watches for a client that does not read", async () => {
   const { context, put } = newContext();
   await put(["key"]);
-  const [closing, room] = [new AbortController(), Promise.withResolvers<void>()];
+  const closing = new AbortController();
+  const room = Promise.withResolvers<void>();
   const [method] = watchMethods(context) as [StreamMethod];
   async function* requests() {
     for (let count = 0; count < 100; count++) yield { create_request: { key: btoa("key"), start_revision: 1 } };

@@ -5,7 +5,10 @@ import { base64, enableLogins, login, post } from "./json-calls.ts";
 import { startSynod, type SynodServer } from "./synod-server.ts";
 
 const denied = "etcdserver: permission denied";
-const [own, other, readable, writable] = [base64("a"), base64("b"), base64("r"), base64("w")];
+const own = base64("a");
+const other = base64("b");
+const readable = base64("r");
+const writable = base64("w");
 
 let server: SynodServer;
 let token: string;

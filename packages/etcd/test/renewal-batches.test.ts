@@ -18,7 +18,9 @@ async function streams() {
       if (lease === "fails") throw new Error("no leader");
       return lease;
     });
-  const [one, two, three] = [open(), open(), open()];
+  const one = open();
+  const two = open();
+  const three = open();
   await Promise.all([one("first"), two("first"), three("first")]);
   started.length = 0;
   return { clock, started, open, one, two, three };
@@ -28,7 +30,8 @@ test("renewals after a pause wait, and start together", async () => {
   const { clock, started, one, two } = await streams();
   for (const nowMs of [1000, 2000]) {
     clock.mockReturnValue(nowMs);
-    const [first, second] = [one("a"), two("b")];
+    const first = one("a");
+    const second = two("b");
     await Promise.resolve();
     expect(started).toEqual([]);
     await first;

@@ -81,7 +81,8 @@ test.each(["kv/range", "kv/compaction", "maintenance/hashkv"])(
 
 test("the answers in a transaction have the new revision from its first change on", async () => {
   const revision = Number(Object((await post("kv/range", { key: btoa("a") }))["header"]).revision);
-  const [read, missed] = [{ request_range: { key: btoa("a") } }, { request_delete_range: { key: btoa("missing") } }];
+  const read = { request_range: { key: btoa("a") } };
+  const missed = { request_delete_range: { key: btoa("missing") } };
   const nested = { request_txn: { success: [{ request_put: { key: btoa("nested") } }] } };
   const [before, after] = [revision, revision + 1].map((each) => ({ header: { revision: String(each) } }));
   expect(await post("kv/txn", { success: [read, missed, nested, read] })).toMatchObject({
@@ -173,7 +174,8 @@ test("requests may be compressed with gzip, and are limited after inflating", as
 });
 
 test("a delete obeys the limit of requests, also as JSON", async () => {
-  const [from, to] = [Buffer.alloc(800_000, "x"), Buffer.alloc(800_000, "y")];
+  const from = Buffer.alloc(800_000, "x");
+  const to = Buffer.alloc(800_000, "y");
   const text = "etcdserver: request is too large";
   const request = encodeFrame(DeleteRangeRequest, { key: from, range_end: to });
   expect(await client.send("/etcdserverpb.KV/DeleteRange", request)).toMatchObject({ status: "3", text });
@@ -182,8 +184,10 @@ test("a delete obeys the limit of requests, also as JSON", async () => {
 });
 
 test("no progress is reported below the start of a watch, whose id may be any number", async () => {
-  const [stream, later] = [client.open("/etcdserverpb.Watch/Watch"), client.open("/etcdserverpb.Watch/Watch")];
-  const [answers, laterAnswers] = [messagesOf(stream, WatchResponse), messagesOf(later, WatchResponse)];
+  const stream = client.open("/etcdserverpb.Watch/Watch");
+  const later = client.open("/etcdserverpb.Watch/Watch");
+  const answers = messagesOf(stream, WatchResponse);
+  const laterAnswers = messagesOf(later, WatchResponse);
   const id = BigInt(maxInt64);
   stream.write(encodeFrame(WatchRequest, { create_request: { key, start_revision: 1e9, watch_id: id } }));
   later.write(encodeFrame(WatchRequest, { create_request: { key } }));

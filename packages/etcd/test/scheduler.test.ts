@@ -4,7 +4,9 @@ import { Scheduler, type Work } from "../src/scheduler.ts";
 
 /** Runs steps that take these times, and returns the turn of the event loop in which each ran. */
 async function turnsOf(all: readonly (readonly [Work, number])[]): Promise<readonly number[]> {
-  let [nowMs, turns, isDone] = [0, 0, false];
+  let nowMs = 0;
+  let turns = 0;
+  let isDone = false;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   onTestFinished(() => ((isDone = true), clock.mockRestore()));
   const count = (): void => void (isDone || (turns++, setImmediate(count)));
@@ -27,9 +29,7 @@ test("steps run in order, and other work gets a turn after a slow one", async ()
 });
 
 test("small reads wait for one slice of long calls, not for all of them", async () => {
-  const [long, small] = [
-    ["long calls", 30],
-    ["small reads", 1],
-  ] as const;
+  const long = ["long calls", 30] as const;
+  const small = ["small reads", 1] as const;
   expect(await turnsOf([long, long, long, small, small])).toEqual([2, 3, 4, 3, 3]);
 });

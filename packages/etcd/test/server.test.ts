@@ -175,7 +175,8 @@ const ask = async (route: string, request: object, headers = {}) => {
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
 test("the gateway reads and writes with JSON, offers locks and elections, and explains its errors", async () => {
-  const [key, value] = [base64("json"), base64("1")];
+  const key = base64("json");
+  const value = base64("1");
   expect((await ask("/v3/kv/put", { key, value })).status).toBe(200);
   expect(JSON.parse((await ask("/v3/kv/range", { key })).body)).toMatchObject({ kvs: [{ key, value }], count: "1" });
   const lock = JSON.parse((await ask("/v3/lock/lock", { name: base64("job") })).body);

@@ -13,7 +13,8 @@ const targets = {
   createRevision: "CREATE",
   modRevision: "MOD",
 } as const;
-const [key, end] = [Buffer.from("a"), Buffer.from("z")];
+const key = Buffer.from("a");
+const end = Buffer.from("z");
 const keysOf = (records: readonly { key: Uint8Array }[]) => records.map((each) => Buffer.from(each.key)).join("");
 
 test.each([

@@ -20,7 +20,8 @@ interface Limits {
 
 export async function startSynod({ history, metrics, ...quota }: Limits = {}): Promise<SynodServer> {
   const cluster = await Cluster.start({ nodes: 1, placement: "cluster", onNotice: () => undefined, ...quota });
-  const [client, renewals] = [cluster.client(), cluster.client()];
+  const client = cluster.client();
+  const renewals = cluster.client();
   let url = "";
   const server = await EtcdServer.start({
     store: client,

@@ -62,7 +62,8 @@ export async function etcdctl(
     env: { ...process.env, ETCDCTL_API: "3", ETCDCTL_DIAL_TIMEOUT: "60s", ETCDCTL_COMMAND_TIMEOUT: "60s" },
     stdio: ["pipe", "pipe", "pipe"],
   });
-  let [printed, failed] = ["", ""];
+  let printed = "";
+  let failed = "";
   started.stdout.setEncoding("utf8").on("data", (text: string) => {
     printed += text;
     if (expected > 0 && endless.test(words) && printed.split("\n").length > expected) started.kill("SIGINT");

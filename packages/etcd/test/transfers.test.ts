@@ -4,9 +4,11 @@ import { scheduler } from "../src/scheduler.ts";
 import { fedConnection, preface } from "./fed-connection.ts";
 
 test("after the slice of a turn, large reads and writes wait, and small ones do not", async () => {
-  const [small, large] = [fedConnection(), fedConnection()];
+  const small = fedConnection();
+  const large = fedConnection();
   await setImmediate();
-  const [read, write] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const read = Promise.withResolvers<void>();
+  const write = Promise.withResolvers<void>();
   vi.spyOn(scheduler, "admits").mockReturnValue(false);
   vi.spyOn(scheduler, "wait").mockImplementation((work) => (work === "receiving" ? read : write).promise);
   onTestFinished(() => void vi.restoreAllMocks());

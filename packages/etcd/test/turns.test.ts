@@ -35,7 +35,8 @@ test.for([
   ["election/campaign", "election: not leader"],
 ] as const)("%s fails for a waiter whose lease has ended, even if its id is used again", async ([route, error]) => {
   const name = route.replace("/", "-");
-  const [first, second] = [await grant(), await grant()];
+  const first = await grant();
+  const second = await grant();
   await post(server, route, { name: base64(name), lease: first });
   const waiting = post(server, route, { name: base64(name), lease: second });
   await queued(name, 2);
@@ -108,7 +109,8 @@ test("a lock can have a name of 400 kB", async () => {
 test.for(["gRPC", "JSON"])(
   "a large campaign in %s counts as under way until it is stored, not while it waits",
   async (kind) => {
-    const [name, value] = [`large-${kind}`, "v".repeat(100_000)];
+    const name = `large-${kind}`;
+    const value = "v".repeat(100_000);
     const { leader } = await post(server, "election/campaign", { name: base64(name), lease: await grant() });
     const lease = String(await grant());
     const release = vi.fn();
@@ -185,7 +187,8 @@ test("the waiters of a server that stops leave the queue before their calls fail
 });
 
 test("a leader stays on its lease, also when a proclamation names none, and campaigns again with a new value", async () => {
-  const [name, lease] = [base64("leader"), await grant()];
+  const name = base64("leader");
+  const lease = await grant();
   const { leader } = await post(server, "election/campaign", { name, lease, value: base64("one") });
   await post(server, "election/proclaim", { leader: { ...Object(leader), lease: 0 }, value: base64("two") });
   expect(await post(server, "election/leader", { name })).toMatchObject({ kv: { value: base64("two"), lease } });

@@ -7,7 +7,8 @@ import { startBesideReplica } from "./beside-replica.ts";
 import { messagesOf, type RawClient } from "./raw-client.ts";
 
 const mebibyte = 1024 * 1024;
-const [key, range_end] = [Buffer.from("a"), Buffer.from("x")];
+const key = Buffer.from("a");
+const range_end = Buffer.from("x");
 const lease = 2n ** 62n + 2n ** 31n + 5n;
 
 /** Writes revisions from 2 on, and returns their events. Each key has the size of its value, or null for a deletion. */

@@ -112,7 +112,8 @@ test("events of the compacted revision have no previous values, as in etcd", asy
 
 test("the watches of a connection take at most 128 MiB, on all its streams together", async () => {
   await using server = await startSynod();
-  const [client, other] = [new RawClient(server.port), new RawClient(server.port)];
+  const client = new RawClient(server.port);
+  const other = new RawClient(server.port);
   const request = encodeFrame(WatchRequest, { create_request: { key: Buffer.alloc(2 ** 20, "k") } });
   const create = async (by: RawClient) => {
     const stream = by.open("/etcdserverpb.Watch/Watch");
@@ -210,7 +211,8 @@ test("watches with fragments get a revision above 2 MiB in parts, of which only 
 });
 
 test("a request for progress is answered, not too low, if a watch overtakes the feed meanwhile", async () => {
-  const [closing, sent] = [new AbortController(), Promise.withResolvers<void>()];
+  const closing = new AbortController();
+  const sent = Promise.withResolvers<void>();
   const { signal } = closing;
   // The read for the request sees revision 5, and is answered after the watch has read up to 7.
   const reads = [5, sent.promise.then(() => 5), 7];

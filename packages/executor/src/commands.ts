@@ -29,7 +29,8 @@ export class Commands {
 
   /** Runs a command in a transaction that the caller commits. Returns its answer, or throws its error. */
   run(transaction: Transaction, running: Running, name: string, input: unknown): unknown {
-    [this.#now, this.#refusal] = [this.#clock.read(), undefined];
+    this.#now = this.#clock.read();
+    this.#refusal = undefined;
     const answer = this.#within(transaction, running, name, input);
     this.#requireNoRefusal();
     return answer;

@@ -18,7 +18,8 @@ import { Steps } from "./steps.ts";
 import type { ExecutorHost, Turn, TurnResult } from "./turn.ts";
 
 /** Requests, reads and timers each get this long in a turn, or until its batch has this size. So none keeps the others waiting. */
-const [sliceMs, sliceBytes] = [10, 1024 * 1024];
+const sliceMs = 10;
+const sliceBytes = 1024 * 1024;
 /** A chain of timers also ends its slice where the clock stands still, as in tests. */
 const maxSliceCount = 5000;
 /** When it looks again at timers that wait for code. */
@@ -44,10 +45,16 @@ export class Executor {
   /** @param code the machines of the user */
   constructor(code: readonly MachineDefinition[], host: ExecutorHost) {
     const notify = (notice: string): void => void (this.#notices.length < maxNotices && this.#notices.push(notice));
-    const [clock, steps] = [new Clock(host), new Steps(host, notify)];
+    const clock = new Clock(host);
+    const steps = new Steps(host, notify);
     const machines = new Machines([...builtInMachines, ...code], steps, this.#batch, notify);
-    const [commands, quota] = [new Commands(machines, clock, host.random), new Quota(machines, host.heapBytes)];
-    [this.#host, this.#clock, this.#steps, this.#machines, this.#quota] = [host, clock, steps, machines, quota];
+    const commands = new Commands(machines, clock, host.random);
+    const quota = new Quota(machines, host.heapBytes);
+    this.#host = host;
+    this.#clock = clock;
+    this.#steps = steps;
+    this.#machines = machines;
+    this.#quota = quota;
     this.#requests = new Requests({ machines, commands, steps, quota, notify });
     this.#queries = new Queries(machines, steps, clock, host);
   }
@@ -122,7 +129,8 @@ export class Executor {
     this.#epoch = epoch;
     for (const part of feed) this.#feed.push(part);
     const parts = isFed ? this.#feed.splice(0) : [];
-    const [reader, sizeBytes] = [new PartsReader(parts), parts.reduce((sum, { length }) => sum + length, 0)];
+    const reader = new PartsReader(parts);
+    const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
     while (reader.offset < sizeBytes) {
       for (const item of readItems(reader)) {
         if (item.kind === "time") this.#clock.reach(readClock(item.body));
@@ -135,7 +143,8 @@ export class Executor {
 
   /** Returns how many it has taken before the slice ended, or `take` returned false. */
   #slice<Work>(work: Iterable<Work>, take: (each: Work) => boolean): number {
-    const [endMs, endBytes] = [this.#host.nowMs() + sliceMs, this.#batch.length + sliceBytes];
+    const endMs = this.#host.nowMs() + sliceMs;
+    const endBytes = this.#batch.length + sliceBytes;
     const { abortedCount } = this.#steps;
     let count = 0;
     for (const each of work) {

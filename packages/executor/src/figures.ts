@@ -55,7 +55,8 @@ function bounded<Summary extends { readonly name: string }>(
   isInTrouble: (summary: Summary) => boolean,
   add: (one: Summary, other: Summary) => Summary,
 ): readonly Summary[] {
-  const [named, others]: [Summary[], Summary[]] = [[], []];
+  const named: Summary[] = [];
+  const others: Summary[] = [];
   for (const summary of [...all.filter(isInTrouble), ...all.filter((each) => !isInTrouble(each))]) {
     // UTF-8 cannot tell lone surrogates apart, so two series would have the same labels.
     (named.length < maxNamed && summary.name.isWellFormed() ? named : others).push(summary);

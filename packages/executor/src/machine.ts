@@ -16,7 +16,8 @@ const writesShare = 0.5;
 /** A base is written this many times as fast as the writes that come meanwhile. */
 const rebaseSpeed = 8;
 /** A base that only corrects the size follows the last one after this long, and a further millisecond for each of these bytes. */
-const [recountMs, recountBytesPerMs] = [1000, 10_000];
+const recountMs = 1000;
+const recountBytesPerMs = 10_000;
 
 export class Machine {
   readonly name: string;
@@ -80,7 +81,8 @@ export class Machine {
 
   /** Adds the changes of this turn to its batch, and a piece of the next base if the journal needs one. */
   endTurn(batch: ByteWriter, nowMs: number, pieceBytes = defaultPieceBytes): void {
-    const [{ length: writesBytes }, start] = [this.writes, batch.length];
+    const { length: writesBytes } = this.writes;
+    const start = batch.length;
     if (writesBytes > 0) writeItem(batch, "writes", this.name, this.writes.take(Math.min(2 * writesBytes, partBytes)));
     this.#journal.writesBytes += writesBytes;
     if (this.#rebase !== undefined) this.#rebase.writesBytes += writesBytes;
@@ -135,6 +137,7 @@ export class Machine {
     this.sizeBytes += value.sizeBytes - sizeBefore;
     this.holders = rebase.holders;
     this.#journal = { baseBytes, writesBytes, sizeAtBase: value.sizeBytes, basedAtMs: nowMs };
-    [this.#rebase, this.needsRecount] = [undefined, false];
+    this.#rebase = undefined;
+    this.needsRecount = false;
   }
 }

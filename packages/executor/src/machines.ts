@@ -119,7 +119,8 @@ export class Machines {
   find({ machine, version }: Need): Running | undefined {
     let running = this.#running.get(machine);
     if (running === undefined) {
-      const [code, data] = [this.#code.get(machine), this.#loaded.get(machine)];
+      const code = this.#code.get(machine);
+      const data = this.#loaded.get(machine);
       if (code !== undefined && code.version === data?.version) this.#running.set(machine, (running = { code, data }));
     }
     return running !== undefined && running.code.version >= version ? running : undefined;
@@ -129,7 +130,8 @@ export class Machines {
   prepare(need: Need): Need | undefined {
     if (this.find(need) !== undefined) return undefined;
     const { machine } = need;
-    const [code, old] = [this.#code.get(machine), this.#loaded.get(machine)];
+    const code = this.#code.get(machine);
+    const old = this.#loaded.get(machine);
     const version = Math.max(need.version, (old ?? this.#foreign.get(machine)?.summary)?.version ?? 0);
     if (code === undefined || code.version < version) return { machine, version };
     this.#begin(code, old);

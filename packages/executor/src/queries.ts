@@ -49,15 +49,20 @@ export function needsCode({ machine }: Query): boolean {
 /** Undefined if the bytes are invalid. */
 export function readAsked({ client, query: read }: Read): Asked | undefined {
   try {
-    const [all, one] = [new ByteReader(read), new ByteReader(read)];
-    const [sequence, { count, isUrgent }, queries] = [all.integer("sequence"), readCount(all), [] as Query[]];
+    const all = new ByteReader(read);
+    const one = new ByteReader(read);
+    const sequence = all.integer("sequence");
+    const { count, isUrgent } = readCount(all);
+    const queries = [] as Query[];
     while (queries.length < count) {
       const start = all.offset + 4;
       all.skip(all.u32("length"), "query");
       one.resetWithin(all, start, all.offset);
       if (one.u8("kind") !== machineCallKind.query) return undefined;
-      const [known, at] = [one.integer("known answer"), one.offset];
-      const [{ machine, version, name }, bytes] = [readCallName(one), read.subarray(at, all.offset)];
+      const known = one.integer("known answer");
+      const at = one.offset;
+      const { machine, version, name } = readCallName(one);
+      const bytes = read.subarray(at, all.offset);
       queries.push({
         machine,
         version,
@@ -195,7 +200,9 @@ export class Queries {
 
   /** It has the outcome, unless the query knows that. */
   #sharedAnswer(running: Running, query: Query): Shared {
-    const [{ data }, nowMs, old] = [running, this.#host.nowMs(), this.#shared.get(query.key)];
+    const { data } = running;
+    const nowMs = this.#host.nowMs();
+    const old = this.#shared.get(query.key);
     if (old?.data === data && old.changes !== data.changes && old.observations?.stillHold) old.changes = data.changes;
     const isValid = old?.data === data && old.changes === data.changes && nowMs < old.untilMs;
     let shared = isValid && (old.outcome !== undefined || old.id === query.known) ? old : undefined;
@@ -223,11 +230,13 @@ export class Queries {
   }
 
   #run({ code, data }: Running, { name, bytes, inputAt }: Query, reply: ByteWriter, observations?: Observations): void {
-    const [start, change] = [reply.length, new Change(data.roots, observations)];
+    const start = reply.length;
+    const change = new Change(data.roots, observations);
     try {
       this.#steps.run([stepKind.query, crc32c(bytes), bytes.length], code.name, name, () => {
         if (name === readyQuery) return writeAnswer(reply, undefined);
-        const [state, input] = [change.root(0), readValue(new ByteReader(bytes, inputAt))];
+        const state = change.root(0);
+        const input = readValue(new ByteReader(bytes, inputAt));
         writeAnswer(reply, callFunction(code, "query", name, [state, input, this.#context]));
       });
     } catch (thrown) {

@@ -28,7 +28,9 @@ export interface Request {
 
 /** The dispatcher has checked that it is a complete entry. */
 export function readRequest(entry: Uint8Array): Request {
-  const [header, all, one] = [new EntryHeader(), new ByteReader(entry, 4), new ByteReader(entry)];
+  const header = new EntryHeader();
+  const all = new ByteReader(entry, 4);
+  const one = new ByteReader(entry);
   header.read(all);
   const calls: Call[] = [];
   for (let at = header.commandsStart; at < header.commandsEnd; at = one.endOffset) {
@@ -131,7 +133,8 @@ export class Requests {
     if (typeof call === "string") return writeAnswer(reply, machines.remove(call));
     const { machine, name, input } = call;
     if (this.#overdue.length > 0) this.#refuseIfEndless(call);
-    const [running, start] = [machines.require(call), reply.length];
+    const running = machines.require(call);
+    const start = reply.length;
     let commit: () => void;
     try {
       commit = steps.run(step, machine, name, () => {

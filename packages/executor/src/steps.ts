@@ -51,8 +51,10 @@ export class Steps {
 
   /** Called only before a turn. If a slow turn forgot an abort, it would run that step again, and never end. */
   remember(aborts: readonly Abort[]): void {
-    if (aborts.length > 0) [this.#aborts, this.#forgetsAtMs] = [aborts, this.#host.nowMs() + rememberedMs];
-    else if (this.#host.nowMs() > this.#forgetsAtMs) this.#aborts = [];
+    if (aborts.length > 0) {
+      this.#aborts = aborts;
+      this.#forgetsAtMs = this.#host.nowMs() + rememberedMs;
+    } else if (this.#host.nowMs() > this.#forgetsAtMs) this.#aborts = [];
   }
 
   /**

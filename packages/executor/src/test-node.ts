@@ -33,11 +33,13 @@ export class TestNode {
 
   /** The next executor has only what the journals have. */
   restart(machines: readonly MachineDefinition[]): void {
-    [this.#executor, this.#isFresh] = [this.#takeCharge(machines), true];
+    this.#executor = this.#takeCharge(machines);
+    this.#isFresh = true;
   }
 
   turn({ requests, reads, aborts = [] }: Pick<Turn, "requests" | "reads"> & Partial<Pick<Turn, "aborts">>): TestTurn {
-    const [journals, isFresh] = [this.journals, this.#isFresh];
+    const journals = this.journals;
+    const isFresh = this.#isFresh;
     const { epoch } = journals;
     const feed = { isFresh, feed: isFresh ? journals.items : [], isFed: true };
     const terms = { epoch, quotaBytes: this.#quotaBytes, unmet: this.#unmet, aborts };

@@ -110,7 +110,8 @@ test.each([
   { stop: "after a base", restartsWithin: false },
   { stop: "within a base, and after the next", restartsWithin: true },
 ])("a base is written while commands run, and a new executor has the same state $stop", ({ restartsWithin }) => {
-  const [{ command, query, items, restart }, model] = [oneExecutor(rows), newRows()];
+  const { command, query, items, restart } = oneExecutor(rows);
+  const model = newRows();
   let step = 0;
   const runUntil = (isOver: () => boolean): void => {
     for (items.length = 0; !isOver(); step++) {

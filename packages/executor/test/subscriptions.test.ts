@@ -38,7 +38,8 @@ test("equal subscriptions share one run of their query", () => {
 
 test("the repeated questions of a subscriber run no query until the machine changes", () => {
   const { ask, add, ran } = newTallies();
-  const [a, b] = [ask("a"), ask("b")];
+  const a = ask("a");
+  const b = ask("b");
   const poll = () => [ask("a", a?.id, 1, true)?.answer, ask("b", b?.id, 2, true)?.answer];
   ran.mockClear();
   expect(poll()).toEqual([undefined, undefined]);

@@ -89,7 +89,8 @@ class ReadTexts {
 
   /** Whether one of these strings begins with `text`. */
   beginsOne(text: string): boolean {
-    let [least, most] = [0, this.#sorted.length];
+    let least = 0;
+    let most = this.#sorted.length;
     while (least < most) {
       const middle = (least + most) >> 1;
       if ((this.#sorted[middle] ?? "") < text) least = middle + 1;

@@ -299,7 +299,8 @@ class Search<State> {
   #answers(state: State, operation: Done | undefined): { readonly state: State } | undefined {
     if (operation === undefined) return undefined;
     const after = this.#model.apply(state, operation.f, operation.asked);
-    const [expected, given] = [after.answer, operation.answer];
+    const expected = after.answer;
+    const given = operation.answer;
     const isSame =
       given === refused ? expected === refused : expected !== refused && this.#model.sameAnswer(expected, given);
     return isSame && this.#model.mayFollow?.(state, operation, after.state) !== false ? after : undefined;
@@ -330,7 +331,8 @@ function unsureOf<State>(operations: readonly ClientOperation[], model: Model<St
     const effect = effectOf(model, operation);
     if (operation.answered !== undefined || effect === "none") return [];
     const same = likenessOf(model, operation);
-    const [bit, twin] = [next, last.get(same) ?? 0n];
+    const bit = next;
+    const twin = last.get(same) ?? 0n;
     last.set(same, bit);
     next <<= 1n;
     return [{ ...operation, effect, bit, twin }];

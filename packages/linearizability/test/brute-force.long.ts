@@ -83,7 +83,8 @@ function historyFrom(
     client.answer = { given: answer };
   };
   for (const choice of choices) {
-    const [action, which] = [choice % 8, Math.floor(choice / 8)];
+    const action = choice % 8;
+    const which = Math.floor(choice / 8);
     const client = pick(under, which);
     if (action < 3 || client === undefined) {
       if (under.length === clientsAtOnce || processes === mostOperations) continue;

@@ -79,9 +79,11 @@ function nanosecondsPerCommand(work: () => void): number {
   return Math.round(((user + system) * 1000) / commands);
 }
 
-const [plain, revised] = [new Subject(false), new Subject(true)];
+const plain = new Subject(false);
+const revised = new Subject(true);
 for (let round = 1; round <= rounds; round++) {
-  const [one, other] = [plain.round(), revised.round()];
+  const one = plain.round();
+  const other = revised.round();
   console.log(
     `round ${round}: encode ${one.encode} ns, read the reply ${one.read} ns, ` +
       `apply ${one.apply} ns, with revisions ${other.apply} ns per command`,

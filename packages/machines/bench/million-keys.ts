@@ -12,7 +12,8 @@ import { ByteReader, ByteWriter } from "@synod/wire";
 const keyCount = Number(process.argv[2] ?? 1_000_000);
 const value = "sixteen byte val".repeat(40).slice(0, Number(process.argv[3] ?? 16));
 const machine = new KeyValueMachine();
-const [input, reply] = [new ByteWriter(), new ByteWriter()];
+const input = new ByteWriter();
+const reply = new ByteWriter();
 const reader = new ByteReader(input.view());
 
 function give(how: "apply" | "query", write: (input: ByteWriter) => void): void {

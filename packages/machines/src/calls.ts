@@ -19,7 +19,8 @@ export const machineCallKind = { command: 47, query: 48, removal: 49 } as const;
 export const outcomeKind = { answer: 0, error: 1 } as const;
 
 /** In place of a known answer: the query is asked once, or a subscription begins. */
-export const [askedOnce, nothingKnown] = [0, 1];
+export const askedOnce = 0;
+export const nothingKnown = 1;
 /** The name of the query that only makes a machine begin or migrate. */
 export const readyQuery = "";
 

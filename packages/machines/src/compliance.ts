@@ -34,7 +34,8 @@ export const stateMachineCases: readonly Case[] = [
   {
     name: "the same commands give the same replies and the same state",
     run({ make, commands }) {
-      const [one, other] = [make(), make()];
+      const one = make();
+      const other = make();
       for (const command of commands) same(applied(one, command), applied(other, command), "replies differ");
       for (const [index, command] of commands.entries()) {
         same(applied(one, command, index + 1), applied(other, command, index + 1), "replies differ with a slot");
@@ -46,7 +47,8 @@ export const stateMachineCases: readonly Case[] = [
     name: "commands change the state, and queries see it",
     run({ make, commands, queries }) {
       const machine = make();
-      const [stateBefore, before] = [saved(machine), answers(machine, queries)];
+      const stateBefore = saved(machine);
+      const before = answers(machine, queries);
       applyAll(machine, firstHalf(commands));
       const stateBetween = saved(machine);
       differ(stateBefore, stateBetween, "the first half of the commands changes nothing");
@@ -58,7 +60,8 @@ export const stateMachineCases: readonly Case[] = [
   {
     name: "a query changes nothing",
     run({ make, commands, queries }) {
-      const [asked, left] = [make(), make()];
+      const asked = make();
+      const left = make();
       for (const command of commands) {
         for (const query of queries) answer(asked, query);
         same(applied(asked, command), applied(left, command), "a reply changes when queries came before");
@@ -69,7 +72,8 @@ export const stateMachineCases: readonly Case[] = [
   {
     name: "a reply is added to what was written before it",
     run({ make, commands, queries }) {
-      const [machine, plain] = [make(), make()];
+      const machine = make();
+      const plain = make();
       for (const [input, ask] of [...each(commands, false), ...each(queries, true)]) {
         const writer = new ByteWriter();
         const before = Uint8Array.of(0xef, 0xbe, 0xed, 0xfe);
@@ -84,7 +88,8 @@ export const stateMachineCases: readonly Case[] = [
   {
     name: "a command is read only within its own bytes",
     run({ make, commands }) {
-      const [framed, plain] = [make(), make()];
+      const framed = make();
+      const plain = make();
       for (const command of commands) {
         const bytes = new Uint8Array(command.length + 16).fill(0xa5);
         bytes.set(command, 8);
@@ -99,7 +104,8 @@ export const stateMachineCases: readonly Case[] = [
   {
     name: "a snapshot restores the state",
     run({ make, commands, queries }) {
-      const [machine, restored] = [make(), make()];
+      const machine = make();
+      const restored = make();
       applyAll(machine, firstHalf(commands));
       restored.restore(machine.snapshot());
       sameFromHere(machine, restored, secondHalf(commands), queries);
@@ -156,7 +162,8 @@ export const stateMachineCases: readonly Case[] = [
     name: "commands during a snapshot are not lost, whether it ends or is dropped",
     run({ make, commands, queries }) {
       for (const ends of [true, false]) {
-        const [machine, plain] = [make(), make()];
+        const machine = make();
+        const plain = make();
         applyAll(machine, firstHalf(commands));
         applyAll(plain, firstHalf(commands));
         const parts = machine.snapshot()[Symbol.iterator]();
@@ -173,7 +180,8 @@ export const stateMachineCases: readonly Case[] = [
   {
     name: "restoring replaces the state rather than adding to it",
     run({ make, commands, queries }) {
-      const [machine, empty] = [make(), make()];
+      const machine = make();
+      const empty = make();
       applyAll(machine, commands);
       machine.restore(empty.snapshot());
       sameFromHere(machine, empty, commands, queries);
@@ -182,10 +190,12 @@ export const stateMachineCases: readonly Case[] = [
   {
     name: "a snapshot that is too short or too long is refused, and changes nothing",
     run({ make, commands }) {
-      const [full, machine] = [make(), make()];
+      const full = make();
+      const machine = make();
       applyAll(full, commands);
       applyAll(machine, firstHalf(commands));
-      const [whole, before] = [saved(full), saved(machine)];
+      const whole = saved(full);
+      const before = saved(machine);
       for (const size of [0, 1, Math.floor(whole.length / 2), whole.length - 1]) {
         refused(() => machine.restore(cutShort(whole.subarray(0, size))), `${size} of ${whole.length} snapshot bytes`);
         same(saved(machine), before, "a snapshot that was refused changed the state");

@@ -17,7 +17,9 @@ export class CallAborted extends Error {
   constructor(cause: Pick<CallAborted, "machine" | "call" | "reason"> & Readonly<Record<"detail" | "frames", string>>) {
     const { machine, call, reason, detail, frames } = cause;
     super(`${call} of the machine ${machine} was aborted, and has changed nothing: ${detail}`);
-    [this.machine, this.call, this.reason] = [machine, call, reason];
+    this.machine = machine;
+    this.call = call;
+    this.reason = reason;
     this.stack = `${this.name}: ${this.message}\n${frames}`;
   }
 }

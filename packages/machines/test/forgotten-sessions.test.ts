@@ -54,7 +54,8 @@ test("replicas forget the sessions that were unused for the longest time, also a
 });
 
 test("restored sessions keep their replies when the Buffer of the snapshot is used again", () => {
-  const [host, restored] = [new Host(), new Host()];
+  const host = new Host();
+  const restored = new Host();
   host.apply([...opens(1), use(1)]);
   const file = Buffer.concat([...host.replica.snapshot()]);
   restored.replica.restore([file]);

@@ -160,7 +160,8 @@ test("neighbours that do not interfere can be exchanged", () => {
       (entries, places) => {
         const other = [...entries];
         for (const place of places) {
-          const [one, two] = [other[place], other[place + 1]];
+          const one = other[place];
+          const two = other[place + 1];
           if (one === undefined || two === undefined || interfere(one, two)) continue;
           other.splice(place, 2, two, one);
           exchanged += 1;

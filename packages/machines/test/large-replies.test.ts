@@ -86,7 +86,8 @@ function filled(calls: Uint8Array, sizeBytes: number, countAt: number): Uint8Arr
 }
 
 test("a request or read with so many calls that their refusals fit into no frame gets no answer", () => {
-  const [requests, reads] = [new RequestWriter(), new QueryWriter()];
+  const requests = new RequestWriter();
+  const reads = new QueryWriter();
   const header = { client, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 };
   requests.begin(header);
   reads.begin(1);

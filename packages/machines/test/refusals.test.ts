@@ -55,7 +55,8 @@ function sell(shop: Shop, { id, buyer, items, at = 0 }: Order): number {
 const newShopMachine = (): StateMachine => jsonMachine<Shop, Order>({ name: "shop/1", initial: newShop, apply: sell });
 
 function applied(machine: StateMachine, command: unknown): unknown {
-  const [writer, reply] = [new ByteWriter(), new ByteWriter()];
+  const writer = new ByteWriter();
+  const reply = new ByteWriter();
   encodeJson(writer, command);
   machine.apply(new ByteReader(writer.take()), reply);
   return readJson(new ByteReader(reply.take()));
@@ -177,7 +178,8 @@ describe("a refused command leaves no trace, however it reaches the state:", () 
     });
 
   test.each(Object.keys(ways))("one that %s", (way) => {
-    const [calm, wary] = [newMachine(), newMachine()];
+    const calm = newMachine();
+    const wary = newMachine();
     const before = stateOf(wary);
     expect(outcome(wary, { way, thenThrow: true })).toBe("after all");
     expect(outcome(wary, { way, thenThrow: true })).toBe("after all");

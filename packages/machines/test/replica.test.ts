@@ -416,7 +416,8 @@ test("no bytes stop a replica, and all replicas reach the same state", () => {
           return changed;
         }),
       );
-      const [one, other] = [hostOfSession(), hostOfSession()];
+      const one = hostOfSession();
+      const other = hostOfSession();
       one.apply(value);
       other.apply(value);
       expect(one.replica.digest()).toBe(other.replica.digest());

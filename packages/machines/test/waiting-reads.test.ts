@@ -2,7 +2,8 @@ import { addressOf } from "@synod/protocol";
 import { encodeOpen, QueryWriter, Replica, ReplyReader, RequestWriter, type StateMachine } from "@synod/replica";
 import { expect, test } from "vitest";
 
-const [reader, writer] = [addressOf("client", 7), addressOf("client", 8)];
+const reader = addressOf("client", 7);
+const writer = addressOf("client", 8);
 
 /** A query waits once for the only part of the state, and each command writes that part. */
 const machine: StateMachine = {
@@ -51,7 +52,8 @@ test.each([
   const read = new QueryWriter();
   read.begin(1);
   for (const text of queries) read.add((call) => call.text(text));
-  const [replies, outcomes] = [new ReplyReader(), new Array<string>()];
+  const replies = new ReplyReader();
+  const outcomes = new Array<string>();
   new Replica({ machine: { ...machine, query }, node: 1 }).query(reader, read.take(), (_client, bytes) => {
     replies.read(bytes);
     replies.visit({ reply: () => outcomes.push("answered"), refused: (_index, reason) => outcomes.push(reason) });

@@ -43,7 +43,8 @@ test("the votes of new members count only after the change of members is chosen"
       return votesIn({ from, to: addressOf("learner", node), message });
     });
   const change = encodeMembership(membershipOf([1, 2, 4], majority(3), { number: 1 }));
-  const [inSlot1, inSlot2] = [votesFor(1, change, [2, 3]), votesFor(2, Uint8Array.of(65), [2, 4])];
+  const inSlot1 = votesFor(1, change, [2, 3]);
+  const inSlot2 = votesFor(2, Uint8Array.of(65), [2, 4]);
   const slots = (votes: typeof inSlot1) => chosenBy(votes, quorums, membersOf).map(({ slot }) => slot);
   expect(slots(inSlot2)).toEqual([]);
   expect(slots([...inSlot2, ...inSlot1])).toEqual([1, 2]);

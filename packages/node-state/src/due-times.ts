@@ -4,7 +4,8 @@ import type { KeyValueMachine } from "@synod/store";
 import { writeTime, type TimeSource } from "./log-time.ts";
 
 /** If the time in the log is further ahead of the clock, it goes on in steps. */
-const [maxAheadMs, stepMs] = [60_000, 1000];
+const maxAheadMs = 60_000;
+const stepMs = 1000;
 
 export class DueTimes {
   readonly #source: TimeSource;

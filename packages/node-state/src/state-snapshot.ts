@@ -57,7 +57,8 @@ export function readState(parts: Iterable<Uint8Array>): {
   const version = reader.u32("version");
   if (version === formatVersion.earlier) return { state: EarlierMachines.read(reader), store: reader.rest() };
   if (version !== formatVersion.current) throw reader.error("version", `at most ${formatVersion.current}`);
-  const [nowMs, records] = [reader.integer("time"), Records.read(reader.bytes("records"))];
+  const nowMs = reader.integer("time");
+  const records = Records.read(reader.bytes("records"));
   return { state: { nowMs, records, journals: Journals.read(reader) }, store: reader.rest() };
 }
 

@@ -184,7 +184,8 @@ export class StoreWithMachines implements StateMachine {
   }
 
   #passTime(command: ByteReader, slot: number): void {
-    const [kind, atMs] = [command.u8("kind"), command.integer("time")];
+    const kind = command.u8("kind");
+    const atMs = command.integer("time");
     // The time never goes back, so a leader whose clock is wrong should not set it without need.
     if (kind === timeKind.timeIfDue && (this.store.deadlines?.firstMs ?? Infinity) > atMs) return;
     const state = this.#state;

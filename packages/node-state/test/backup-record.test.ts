@@ -3,7 +3,9 @@ import { dueBackupReport, type BackupPlace } from "../src/records/backup-record.
 
 const place: BackupPlace = { target: "/old", archive: "cluster", isEncrypted: false, head: 7 };
 const record = { place, epochs: [{ id: "a", firstSlot: 1 }] };
-const [old, next, down] = [{ backup: "/old" }, { backup: "/new" }, { backup: "/old", isDown: true }];
+const old = { backup: "/old" };
+const next = { backup: "/new" };
+const down = { backup: "/old", isDown: true };
 
 test.each([
   ["what it says", false, {}, [old]],

@@ -63,7 +63,8 @@ export function* earlierLog(hasBackup: boolean): Generator<Write> {
   yield time(1);
   for (const name of [...builtIn.map((each) => `synod/${each}`), "lots"]) yield activate(name, 0, 1);
   for (let step = 1; step <= 200; step++) {
-    const [id, name] = [step % 23, `schedule ${step % 3}`];
+    const id = step % 23;
+    const name = `schedule ${step % 3}`;
     yield time(1000 + 20 * step, step * 2 ** 40 + step);
     if (step % 80 === 0) yield activate("lots", step / 80, step / 80 + 1);
     yield call("lots", "open", id);
@@ -94,7 +95,8 @@ interface Machine {
 
 /** Returns the reply. */
 export function apply(machine: Machine, write: Write, slot = 1): Uint8Array {
-  const [command, reply] = [new ByteWriter(), new ByteWriter()];
+  const command = new ByteWriter();
+  const reply = new ByteWriter();
   write(command);
   machine.apply(new ByteReader(command.view()), reply, slot);
   return reply.view();

@@ -72,7 +72,8 @@ test("converted machines count for the quota, and keep room to grow unless an op
 
 test("a snapshot that began before the conversion has the earlier state", () => {
   const machine = replayed();
-  const [before, parts] = [bytesOf(machine), machine.snapshot()];
+  const before = bytesOf(machine);
+  const parts = machine.snapshot();
   const input = { revision: 999, atMs: 999, compacted: 999 };
   apply(machine, (command) => encodeRecordCommand(command, { record: "synod/revision-times", name: "mark", input }));
   expect(Buffer.concat([...parts])).toEqual(before);

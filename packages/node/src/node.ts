@@ -272,7 +272,8 @@ export class Node implements AsyncDisposable {
     const { cluster, node, isPeer } = this.config;
     const { threads, observer } = this.parts;
     const reports = await runPromise(threads.threadReports);
-    const [roles, executor] = [rolesOf(threads.actors, roleReportsOf(reports)), executorOf({ threads: reports })];
+    const roles = rolesOf(threads.actors, roleReportsOf(reports));
+    const executor = executorOf({ threads: reports });
     const about = { release: ownRelease(), isPeer, quorum: this.#quorum, ...observer.validity };
     return { cluster, node, roles, etcd: etcdUrlOf(this.config), ...about, backup: observer.backup?.status, executor };
   }

@@ -105,7 +105,8 @@ test("a client from before a restart gets no part of another client's backup", a
   writer.commit((failure) => expect(failure).toBeUndefined());
   snapshots.close();
   const options = { about, folder, hasMemberships: false, makeSnapshot: () => Promise.resolve() };
-  const [before, after] = [new Backups(options), new Backups(options)];
+  const before = new Backups(options);
+  const after = new Backups(options);
   onTestFinished(() => [before, after].forEach((each) => each.close()));
   const earlier = await before.answer(undefined);
   await after.answer(undefined);

@@ -52,7 +52,8 @@ test.each([
 });
 
 test("slots that are applied late get the next time in the log, and others keep their own", () => {
-  const [tail, replayMs] = [new LogTail(2 ** 22), 900_000];
+  const tail = new LogTail(2 ** 22);
+  const replayMs = 900_000;
   let slot = 0;
   // Two values fill a chunk.
   const apply = (revision: number, atMs = replayMs) => tail.add(++slot, new Uint8Array(100_000), revision, atMs);
@@ -70,7 +71,8 @@ test("slots that are applied late get the next time in the log, and others keep 
 });
 
 test("a restored cluster continues below 10^14, and above all numbers that were used", () => {
-  const [nowMs, hourMs] = [Date.UTC(2027, 0), 3_600_000];
+  const nowMs = Date.UTC(2027, 0);
+  const hourMs = 3_600_000;
   const first = restoredSlotOf(4711, nowMs);
   // The same backup is restored again, after an hour of 50,000 writes a second.
   expect(restoredSlotOf(4711, nowMs + hourMs)).toBeGreaterThan(first + 50 * hourMs);

@@ -14,7 +14,9 @@ import { newFolder } from "./folders.ts";
 
 /** A leader without snapshots. */
 function leaderOf(folder: string) {
-  const [target, log, stop] = [new FolderTarget(folder), new LogTail(2 ** 20), new AbortController()];
+  const target = new FolderTarget(folder);
+  const log = new LogTail(2 ** 20);
+  const stop = new AbortController();
   const archive = new Archive(target, "cluster", []);
   let slot = 0;
   const source = {
@@ -54,7 +56,8 @@ function leaderOf(folder: string) {
 }
 
 test("a folder that is replaced by an earlier state just before a write gets the missing slots", async () => {
-  const [folder, earlier] = [newFolder(), newFolder()];
+  const folder = newFolder();
+  const earlier = newFolder();
   const { target, archive, apply } = leaderOf(folder);
   const backUp = async (slot: number): Promise<void> => {
     apply();
@@ -269,7 +272,8 @@ test("a node that starts with a clock that is a year ahead removes no snapshot",
   const trueMs = Date.now() - yearMs;
   const { archive } = await leaderAfter(trueMs - 4, trueMs - 3, trueMs - 2, trueMs - 1);
   // A removal ends with the log.
-  const [snapshots, logFolders] = [vi.spyOn(archive, "snapshots"), vi.spyOn(archive, "logFolders")];
+  const snapshots = vi.spyOn(archive, "snapshots");
+  const logFolders = vi.spyOn(archive, "logFolders");
   const lastCall = ({ mock }: typeof snapshots | typeof logFolders): number => mock.invocationCallOrder.at(-1) ?? 0;
   await expect.poll(() => snapshots.mock.calls.length > 2 && lastCall(logFolders) > lastCall(snapshots)).toBe(true);
   expect(await archive.snapshots()).toHaveLength(4);

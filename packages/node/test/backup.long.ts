@@ -109,10 +109,8 @@ test("a backup contains jobs, and a protocol without queues takes it only if the
   const withoutJob = await save(before);
 
   await expect(init({ protocol: "derecho", snapshot: withJob })).rejects.toThrow("the state of synod/queues");
-  const [same, other] = [
-    await init({ nodes: 1, snapshot: withJob }),
-    await init({ protocol: "derecho", snapshot: withoutJob }),
-  ];
+  const same = await init({ nodes: 1, snapshot: withJob });
+  const other = await init({ protocol: "derecho", snapshot: withoutJob });
   await Promise.all([startAll(same), startAll(other)]);
   expect(await (await reach(same.client)).queue("mails").counts(patient)).toMatchObject({ waiting: 1 });
   expect(await (await reach(other.client)).client().get("key", patient)).toBe("value");

@@ -89,7 +89,8 @@ test("a common name has at most 64 characters, even if the client's name is long
 test("a renewed certificate has the same key and identity, and is valid for longer", () => {
   const later = new Date(made.getTime() + 700 * dayMs);
   const renewed = renewCertificate(authority, node.certificate, later);
-  const [old, young] = [new X509Certificate(node.certificate), new X509Certificate(renewed)];
+  const old = new X509Certificate(node.certificate);
+  const young = new X509Certificate(renewed);
   expect(young.subjectAltName).toBe(old.subjectAltName);
   expect(young.publicKey.equals(old.publicKey)).toBe(true);
   expect(young.serialNumber).not.toBe(old.serialNumber);

@@ -106,10 +106,12 @@ async function backupWith(
   damage: { readonly lostSlot?: number; readonly emptySlot?: number } = {},
 ) {
   const archive = new Archive(new FolderTarget(newFolder()), cluster, []);
-  const [replica, log] = [newReplica(), new LogTail(2 ** 20)];
+  const replica = newReplica();
+  const log = new LogTail(2 ** 20);
   const value = encodeDue(addressOf("learner", 1), [(command) => encodePut(command, "key", "")]);
   for (const [before, atMs] of times.entries()) {
-    const [slot, revision] = [before + 1, before + 2];
+    const slot = before + 1;
+    const revision = before + 2;
     replica.apply(slot, value, () => undefined);
     log.add(slot, value, revision, atMs);
     const { first, last, bytes } = log.read(before, 0) ?? expect.unreachable();
@@ -226,7 +228,8 @@ test("the last members are those of the newest readable snapshot, or of the log 
 
 test("any secret of the key file decrypts, and a file cannot take the place of another", async () => {
   const folder = newFolder();
-  const [old, next] = [new BackupKey("the earlier secret"), new BackupKey("the secret after it")];
+  const old = new BackupKey("the earlier secret");
+  const next = new BackupKey("the secret after it");
   const archive = (...keys: BackupKey[]) => new Archive(new FolderTarget(folder), cluster, keys);
   await archive(old).write("one", body);
   expect((await archive(next, old).read("one")).body).toEqual(body);
@@ -311,7 +314,8 @@ test("a clock that stays far ahead shortens the kept period by at most the time 
 });
 
 test("old files are removed by a clock that has jumped forward only after six hours", () => {
-  const [wall, monotonic] = [vi.spyOn(Date, "now"), vi.spyOn(performance, "now")];
+  const wall = vi.spyOn(Date, "now");
+  const monotonic = vi.spyOn(performance, "now");
   onTestFinished(() => void vi.restoreAllMocks());
   const set = (hours: number, aheadHours: number): void => {
     monotonic.mockReturnValue((hours * dayMs) / 24);

@@ -7,7 +7,8 @@ import { FolderTarget } from "../src/backup/continuous/folder-target.ts";
 import { newFolder } from "./folders.ts";
 
 test.each([0, 1])("each folder above a file is synced, also if a failed write has made it (%i)", async (failures) => {
-  const [above, open] = [newFolder(), vi.spyOn(files, "open")];
+  const above = newFolder();
+  const open = vi.spyOn(files, "open");
   syncBuiltinESMExports();
   onTestFinished(() => {
     open.mockRestore();

@@ -92,7 +92,8 @@ test.each<[Partial<InitOptions>, string]>([
 test.each<Partial<InitOptions>>([{ machines: ["ledger.mjs"] }, { machine: { module: "ledger.mjs", factory: "make" } }])(
   "a project with %j can be moved",
   async ({ machines, machine }) => {
-    const [project, moved] = [join(newFolder(), "project"), join(newFolder(), "moved")];
+    const project = join(newFolder(), "project");
+    const moved = join(newFolder(), "moved");
     mkdirSync(project);
     writeFileSync(
       join(project, "ledger.mjs"),

@@ -26,7 +26,8 @@ const isEmpty = (queue: Pick<Queue<unknown>, "counts">): Promise<void> =>
 const ignore = (): void => undefined;
 
 test("the jobs of a thousand callers each run once, and no scheduled run starts twice, while leaders fail", async () => {
-  const [done, times]: [number[], number[]] = [[], []];
+  const done: number[] = [];
+  const times: number[] = [];
   const schedule = { everyMs: 100, ...patient };
   const working = { concurrency: 20, visibilityTimeoutMs: 600_000 };
   const workers = instances.map((each) => each.queue<number>("many").work(({ data }) => done.push(data), working));
@@ -36,7 +37,8 @@ test("the jobs of a thousand callers each run once, and no scheduled run starts 
   const queue = cluster.queue<number>("many");
   let added = 0;
   for (let failures = 0; failures < 2; failures++) {
-    const [failing, before] = [await leader(), done.length];
+    const failing = await leader();
+    const before = done.length;
     const callers = upTo(1000).map(async () => {
       for (let left = 3; left > 0; left--) await queue.add(++added, patient);
     });
@@ -103,7 +105,8 @@ test("the largest jobs, a delay, an id and a missed run survive a restart of all
   await using _ = queue.work(({ data }) => intact.push(Buffer.compare(data, largest) === 0), { concurrency: 12 });
   await isEmpty(queue);
   expect(intact).toEqual(upTo(12).map(() => true));
-  const [times, returnedAt]: [number[], number] = [[], Date.now()];
+  const times: number[] = [];
+  const returnedAt: number = Date.now();
   await using __ = await cluster.schedule("missed", rule, ({ scheduledAt }) => times.push(scheduledAt.getTime()));
   await vi.waitUntil(() => times.length >= 2, soon);
   expect(times.filter((time) => time < returnedAt)).toHaveLength(1);
@@ -111,7 +114,8 @@ test("the largest jobs, a delay, an id and a missed run survive a restart of all
 
 test("a worker and a schedule end with their cluster", async () => {
   const other = await world.connect();
-  const [job, run] = [Promise.withResolvers<AbortSignal>(), Promise.withResolvers<AbortSignal>()];
+  const job = Promise.withResolvers<AbortSignal>();
+  const run = Promise.withResolvers<AbortSignal>();
   const queue = other.queue<string>("closed");
   const worker = queue.work(({ signal }) => new Promise(() => job.resolve(signal)), { onError: ignore });
   const rule = { everyMs: 10, ...patient };

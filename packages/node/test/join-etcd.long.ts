@@ -9,7 +9,8 @@ test("they serve as soon as they have joined, while another is down, and after a
   const places = (await freePorts(6)).map((port) => `127.0.0.1:${port}`);
   const peers = places.slice(0, 3);
   const [first, second, third] = peers.map((listen, index) => {
-    const [data, hosts] = [newFolder(), places[3 + index] ?? ""];
+    const data = newFolder();
+    const hosts = places[3 + index] ?? "";
     const settings = { observe: "127.0.0.1:0", etcd: hosts, "etcd-tls": "plain" };
     return async () => {
       const secret = "the secret of this service";

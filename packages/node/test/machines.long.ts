@@ -39,7 +39,8 @@ test("with cheap, a call that does not end fails alone, a reader subscribes, and
   const nodes = await world.start({ machines, "call-limit-ms": "1000" });
   await using cluster = await world.connect();
   await using reader = await world.connect("read");
-  const [bank, view] = [cluster.clientOf(account), reader.clientOf(account)];
+  const bank = cluster.clientOf(account);
+  const view = reader.clientOf(account);
   expect(await view.cents(undefined, patient)).toBe(0);
   await expect(view.pay(1)).rejects.toThrow(NotPermitted);
   const answers = view.cents.subscribe();
@@ -63,7 +64,9 @@ test("a machine fills the quota for all, and deletes, workers and its removal ma
   const quota = { "quota-bytes": String(2 ** 20) };
   const [node] = await world.start({ machines, ...quota });
   await using cluster = await world.connect();
-  const [bank, store, queue] = [cluster.clientOf(account), cluster.client(), cluster.queue<string>("mails")];
+  const bank = cluster.clientOf(account);
+  const store = cluster.client();
+  const queue = cluster.queue<string>("mails");
   const learner = async () => (await cluster.status()).roles.find(({ role }) => role === "learner")?.report?.status;
   await expect.poll(learner, soon).toMatchObject({ quotaBytes: 2 ** 20 });
   const text = "x".repeat(100_000);

@@ -48,7 +48,8 @@ test("a peer waits for its disk, and takes only one number", async () => {
 
 test("a peer waits with the start of its node while its key and certificate are replaced one at a time", async () => {
   const secret = "a secret for this test";
-  const [{ authority, certificate, key }, next] = [keysFromSecret(secret), keysFromSecret(secret)];
+  const { authority, certificate, key } = keysFromSecret(secret);
+  const next = keysFromSecret(secret);
   const tls = { authority: newFile("a", authority), certificate: newFile("c", certificate), key: newFile("k", key) };
   const { start, notices } = await peersOf(2);
   const peer = await start(0, { tls });
@@ -90,7 +91,8 @@ test("a peer that has lost its node listens again after a lack of files", async 
 
 test("a peer whose folder is emptied while it runs locks it again, and replaces its node", async () => {
   const { start } = await peersOf(3);
-  const [data, tls] = [newFolder(), { secret: "a secret for this test" }];
+  const data = newFolder();
+  const tls = { secret: "a secret for this test" };
   const peers = await Promise.all([start(0, { tls }), start(1, { tls }), start(2, { tls, data })]);
   const connections = await Promise.all(peers.map((peer) => peer.connection()));
   await using cluster = await connect(connections[0] ?? { endpoints: [], tls: "plain" });
@@ -106,7 +108,8 @@ test("a peer whose folder is emptied while it runs locks it again, and replaces 
 test("a peer waits while its folder is gone, and does not start from a copy that arrives meanwhile", async () => {
   const { start, notices } = await peersOf(1);
   const above = newFolder();
-  const [data, copy] = [join(above, "data"), join(above, "copy")];
+  const data = join(above, "data");
+  const copy = join(above, "copy");
   const peer = await start(0, { data });
   const logged = (text: string) => expect.poll(() => notices.join("\n")).toContain(text);
   {

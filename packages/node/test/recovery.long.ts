@@ -99,7 +99,8 @@ test("a rehearsal at the address of a dead node gives way to the working cluster
     await Effect.runPromise(writeNewCluster(backup, { nodes: [config] }));
     return config;
   };
-  const [early, late] = [await rehearsalIn(newFolder()), await rehearsalIn(newFolder())];
+  const early = await rehearsalIn(newFolder());
+  const late = await rehearsalIn(newFolder());
   const givenUp = Promise.withResolvers<string>();
   const rehearsal = await Node.start(early, { ...quiet, onGivenUp: givenUp.resolve });
   onTestFinished(() => rehearsal.close());

@@ -161,7 +161,9 @@ test("a quorum of survivors promises nothing if their log has a gap", async () =
 test("survivors must also be a quorum of the members that they may have chosen", async () => {
   const change = encodeMembership(membershipOf([1, 3, 4], majority(3), { number: 1 }));
   const entries = [accept(1, 1, "a"), { ...accept(2, 1, ""), value: change }];
-  const [one, two, three] = [await nodeWith(1, entries), await nodeWith(2, entries), await nodeWith(3, entries)];
+  const one = await nodeWith(1, entries);
+  const two = await nodeWith(2, entries);
+  const three = await nodeWith(3, entries);
   expect((await plan(one, two)).findings.isComplete).toBe(false);
   expect((await plan(one, three)).findings.isComplete).toBe(true);
 });
@@ -186,7 +188,8 @@ test("the logs of two clusters are not mixed", async () => {
 });
 
 test("keys stay revoked that only a survivor or only the replaced folder knows", async () => {
-  const [survivor, replaced] = [await nodeWith(1, [accept(1, 1, "a")]), await nodeWith(2)];
+  const survivor = await nodeWith(1, [accept(1, 1, "a")]);
+  const replaced = await nodeWith(2);
   const keys = [survivor, replaced].map(({ node, data }) => {
     const key = { key: String(node).repeat(64), name: `client ${node}`, atMs: 1 };
     writeRevokedFile(data, [key]);
@@ -222,7 +225,8 @@ test.each(["last", "older"])(
       for (const key of lost) damage(node, key);
       return node;
     };
-    const [one, two] = [await damagedAt(1, ["second", "fourth", "fifth"]), await damagedAt(2, ["first", "third"])];
+    const one = await damagedAt(1, ["second", "fourth", "fifth"]);
+    const two = await damagedAt(2, ["first", "third"]);
     expect((await plan(one)).findings).toMatchObject({
       gaps: [
         [2, 2],

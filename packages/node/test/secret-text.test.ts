@@ -90,7 +90,8 @@ test("a secret may begin with two slashes", () => {
 test("whatever openssl rand prints can be changed to a new secret as the drill does it", () => {
   for (let bytes = 12; bytes <= 300; bytes += 1) {
     for (const old of [random(bytes, "old"), random(bytes, "old", "hex"), random(bytes, "old", "base64", 76)]) {
-      const [before, after] = [textsOf(old, secret), textsOf(secret, old)];
+      const before = textsOf(old, secret);
+      const after = textsOf(secret, old);
       expect([textsOf(comment, old)[0], before[0], before.at(-1)]).toEqual([
         firstLineOf(old),
         firstLineOf(old),

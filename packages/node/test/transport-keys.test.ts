@@ -14,7 +14,8 @@ import { keysFromSecret } from "../src/index.ts";
 import { newFile } from "./folders.ts";
 
 const secret = "a secret that is long enough for these tests";
-const [keys, others] = [keysFromSecret(secret), keysFromSecret(`another one than ${secret}`)];
+const keys = keysFromSecret(secret);
+const others = keysFromSecret(`another one than ${secret}`);
 const gate = { introduce: () => ({}), admit: () => ({ about: {} }), recognise: () => undefined };
 
 async function pair(tls: TlsKeys) {

@@ -133,7 +133,8 @@ test("only undecided decrees cost work in each tick", () => {
 });
 
 test("a name with more bytes than a call may have arguments is refused", () => {
-  const [name, out] = [new Uint8Array(1_000_000), newOutput<NamedMessage, NamedEntry, never>()];
+  const name = new Uint8Array(1_000_000);
+  const out = newOutput<NamedMessage, NamedEntry, never>();
   new Town().role(addressOf("learner", 1)).step(client, { kind: "Inquire", name }, out);
   expect(out.send.map(({ message }) => message.kind)).toEqual(["Full"]);
 });

@@ -11,7 +11,8 @@ import { addressOf, newOutput } from "../src/index.ts";
 const trim = { kind: "Trim", slot: 6 } as const;
 const prepare = (ballot: number) => ({ kind: "Prepare", ballot, from: 1 }) as const;
 const heartbeat = (ballot: number) => ({ kind: "Heartbeat", ballot, commitPoint: 6 }) as const;
-const [learner, leader] = [addressOf("learner", 1), addressOf("proposer", 1)];
+const learner = addressOf("learner", 1);
+const leader = addressOf("proposer", 1);
 
 /** Returns a function that sends a message to a restarted acceptor. Ballots 5 and 9 belong to proposer 1 in both protocols. */
 function restarted(protocol: "fast" | "generalized") {

@@ -197,7 +197,8 @@ describe("a member", () => {
   const two = listing("a0 b0");
   const unreached = listing("a0 b0", 3);
   const cloned = listing("a0 a0 b0");
-  const [a, b] = [member("a0", 1, two), member("b0", 2, two)];
+  const a = member("a0", 1, two);
+  const b = member("b0", 2, two);
   table({
     "removes a member that no remaining one lists": [roundOf(a, [b]), change(0, 3)],
     "leaves that to the first of them": [roundOf(b, [a]), rest],
@@ -261,7 +262,8 @@ describe("a node that is the only member by its folder, and lists three peers", 
   const kept = { founders: list("a0"), node: 1, met: [], isAlone: true };
   const grown = (token: string, node: number, met: number[]) =>
     member(token, node, { founders: kept.founders, view: { ...view, members: [1], met, lacksLeader: true } });
-  const [start, mayBeOld] = [{ kind: "start" }, waits("may be an old copy")];
+  const start = { kind: "start" };
+  const mayBeOld = waits("may be an old copy");
 
   test.each<[string, readonly PeerState[], object]>([
     ["waits while no other peer answers", [], mayBeOld],

@@ -121,7 +121,9 @@ class Settings {
   }
 
   get quorums(): QuorumSystem {
-    const [acceptors, phase1, phase2] = [this.required("acceptors"), this.number("phase1"), this.number("phase2")];
+    const acceptors = this.required("acceptors");
+    const phase1 = this.number("phase1");
+    const phase2 = this.number("phase2");
     return phase1 === undefined || phase2 === undefined ? majority(acceptors) : flexible(acceptors, phase1, phase2);
   }
 }

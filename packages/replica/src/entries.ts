@@ -116,7 +116,8 @@ export function encodeCheck({ step, node, slot, digest }: Check): Uint8Array {
 function readCheck(entry: ByteReader, sender: Address): Check {
   const step = checkSteps[entry.u8("step")];
   if (step === undefined) throw new DecodeError("step", entry.offset - 1, `a number below ${checkSteps.length}`);
-  const [slot, digest] = [entry.integer("slot"), entry.u32("digest")];
+  const slot = entry.integer("slot");
+  const digest = entry.u32("digest");
   entry.skip(4, "unused");
   return { step, node: nodeOf(sender), slot, digest };
 }

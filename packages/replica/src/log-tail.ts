@@ -48,7 +48,10 @@ export class LogTail {
 
   add(slot: number, value: Uint8Array, revision: number, atMs: number): void {
     // A snapshot has replaced the state.
-    if (slot !== this.#last + 1) [this.#chunks, this.#sizeBytes] = [[], 0];
+    if (slot !== this.#last + 1) {
+      this.#chunks = [];
+      this.#sizeBytes = 0;
+    }
     this.#last = slot;
     const writer = this.#writerFor(slot, headBytes + value.length);
     writer.integer(atMs);
@@ -88,7 +91,8 @@ export class LogTail {
       chunks.push(chunk);
       sizeBytes += chunk.writer.length;
     }
-    const [oldest, newest] = [chunks[0], chunks.at(-1)];
+    const oldest = chunks[0];
+    const newest = chunks.at(-1);
     if (oldest === undefined || newest === undefined || sizeBytes < minBytes) return undefined;
     let skipped = 0;
     for (const { slot, value } of recordsOf(oldest.first, oldest.writer.view())) {

@@ -92,7 +92,9 @@ export class RecentValues implements Recent {
 
   /** The commands that were run in the last slot. */
   #visitCommands(value: Value, take: (index: number, command: ByteReader) => void): void {
-    const [entry, header, command] = [this.#entry, this.#header, this.#command];
+    const entry = this.#entry;
+    const header = this.#header;
+    const command = this.#command;
     const notRun = this.#notRun.length > 0 ? new Set(this.#notRun) : undefined;
     let index = 0;
     for (let at = 0; at < value.length;) {

@@ -3,7 +3,8 @@ import { ReadQueue } from "../src/read-queue.ts";
 import { sliceMs } from "../src/read-slice.ts";
 
 test("reads after a slow one wait in order, each once, and do not share the memory of their message", () => {
-  const [answered, jobs] = [new Array<number | undefined>(), new Array<() => void>()];
+  const answered = new Array<number | undefined>();
+  const jobs = new Array<() => void>();
   const queue = new ReadQueue({
     answer: (_, query) => void answered.push(query[0]),
     nowMs: () => sliceMs * answered.length,

@@ -159,7 +159,8 @@ class NodeFile implements OpenFile {
   /** Looks at the file only if its folder has changed. After a look at its times, Linux updates them at the next write, which is slow. */
   isAtPath(): boolean {
     try {
-      const [folder, seen] = [fs.statSync(this.#folder), this.#seenFolder];
+      const folder = fs.statSync(this.#folder);
+      const seen = this.#seenFolder;
       if (seen !== undefined && isSame(folder, seen) && folder.ctimeMs === seen.ctimeMs) return true;
       if (!isSame(fs.statSync(this.#absolutePath), fs.fstatSync(this.#descriptor))) return false;
       this.#seenFolder = Date.now() - folder.ctimeMs > settledMs ? folder : undefined;

@@ -56,7 +56,8 @@ export class SegmentFolder {
       const detail = "this log segment is missing: put it back if you have moved it";
       throw new StorageError("corrupt", this.#path(missing), detail);
     }
-    const [first, last] = [segments[0], segments.at(-1)];
+    const first = segments[0];
+    const last = segments.at(-1);
     for (const number of unfinished) {
       if (number + 1 === first || number - 1 === last) this.#ends.add(number);
       else this.#files.remove(this.#unfinishedPath(number));

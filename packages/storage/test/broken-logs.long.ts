@@ -78,7 +78,8 @@ const broken: Readonly<Record<string, new (inner: Log) => Log>> = {
     #last = 0;
     #highest = 0;
     override append(record: Uint8Array, position: number) {
-      [this.#last, this.#highest] = [position, Math.max(this.#highest, position)];
+      this.#last = position;
+      this.#highest = Math.max(this.#highest, position);
       this.inner.append(record, position);
     }
     override trim(position: number) {

@@ -8,7 +8,8 @@ import { FileLog, nodeFiles } from "../src/index.ts";
 /** An open log with one record, and a copy of its folder. Records end in zeroes, like the room behind them. */
 async function logWithCopy(sync: "blocking" | "later" = "blocking") {
   const above = mkdtempSync(join(tmpdir(), "synod-log-"));
-  const [folder, copy] = [join(above, "log"), join(above, "copy")];
+  const folder = join(above, "log");
+  const copy = join(above, "copy");
   const log = new FileLog(folder, "acceptor 1", nodeFiles({ sync }), { roomBytes: 4096 });
   onTestFinished(() => (log.close(), rmSync(above, { recursive: true })));
   const write = (): Promise<unknown> => {

@@ -33,7 +33,9 @@ test("a replaced snapshot loses its name at once, and its space in steps", async
 });
 
 test("a reader and a user's hard link keep a replaced snapshot whole", async () => {
-  const [read, linked, freed] = [await saved(), await saved(), await saved()];
+  const read = await saved();
+  const linked = await saved();
+  const freed = await saved();
   const reader = openNewestSnapshot(read.folder);
   linkSync(linked.path, join(linked.folder, "copy"));
   const descriptor = openSync(freed.path, "r");

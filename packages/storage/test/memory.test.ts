@@ -92,8 +92,10 @@ function startWorker(logArea: MemoryLogArea, snapshotArea: MemoryArea, acknowled
 
 test("a log and a snapshot are read whole, although the memory has grown since their readers were made", () => {
   const bytes = new Uint8Array(200_000).fill(7);
-  const [logArea, area] = [newMemoryLogArea(), newMemorySnapshotArea()];
-  const [standbyLog, standby] = [new MemoryLog(logArea), new MemorySnapshots(area)];
+  const logArea = newMemoryLogArea();
+  const area = newMemorySnapshotArea();
+  const standbyLog = new MemoryLog(logArea);
+  const standby = new MemorySnapshots(area);
   const log = new MemoryLog(logArea);
   log.recover(() => undefined);
   log.append(bytes, 1);

@@ -86,7 +86,8 @@ test.each(["ENOSPC", "EDQUOT"])("a folder is locked even if there is no room for
 test("a log is stalled after a sync of 100 ms, until the next one is quick", async () => {
   const log = new FileLog(temporaryFolder(), "acceptor", nodeFiles({ sync: "adaptive" }));
   log.recover(() => undefined);
-  let [now, stepMs] = [0, 0];
+  let now = 0;
+  let stepMs = 0;
   const clock = vi.spyOn(performance, "now").mockImplementation(() => (now += stepMs));
   onTestFinished(() => clock.mockRestore());
   const stalled: boolean[] = [];

@@ -7,7 +7,9 @@ import { temporaryFolder } from "./places.ts";
 
 test("a file counts as missing only if the system says so", () => {
   const folder = temporaryFolder();
-  const [file, loop, missing] = [join(folder, "file"), join(folder, "loop"), join(folder, "missing")];
+  const file = join(folder, "file");
+  const loop = join(folder, "loop");
+  const missing = join(folder, "missing");
   writeFileSync(file, "text");
   expect([isThere(file), readIfThere(file)]).toEqual([true, "text"]);
   expect([isThere(missing), readIfThere(missing)]).toEqual([false, undefined]);

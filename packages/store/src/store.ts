@@ -311,7 +311,8 @@ export class Store implements KeyWrites {
   }
 
   #retain(command: ByteReader): void {
-    const [changes, sizeBytes] = [command.integer("changes"), command.integer("bytes")];
+    const changes = command.integer("changes");
+    const sizeBytes = command.integer("bytes");
     const seconds = command.integer("seconds");
     command.end("retain");
     this.#revisions.keep({ changes, sizeBytes, seconds });
@@ -339,7 +340,8 @@ export class Store implements KeyWrites {
     const { version, imported } = this.contents;
     const { current: revision, compacted, log, quota, isFull } = this.#revisions;
     const sizeBytes = this.#revisions.sizeBytes + quota.machineBytes;
-    const [isCurrent, quotaBytes] = [version === storeVersion, version >= 2 ? quota.sizeBytes : 0];
+    const isCurrent = version === storeVersion;
+    const quotaBytes = version >= 2 ? quota.sizeBytes : 0;
     return { isCurrent, revision, compacted, sizeBytes, historyBytes: log.sizeBytes, quotaBytes, isFull, imported };
   }
 
@@ -362,7 +364,8 @@ export class Store implements KeyWrites {
   }
 
   #writeAccounts(command: ByteReader, reply: ByteWriter): void {
-    const [version, bytes] = [command.integer("version"), command.bytes("accounts")];
+    const version = command.integer("version");
+    const bytes = command.bytes("accounts");
     command.end("accounts");
     const isWritten = version === this.contents.accounts.version;
     if (isWritten) this.contents.accounts = { version: version + 1, bytes: new Uint8Array(bytes) };

@@ -218,7 +218,8 @@ test.each([
   for (let sequence = 1; sequence <= 200; sequence++) {
     reads.add({ client, sequence, query: new Uint8Array(0), parts: [partOf(sequence)], runs: 1 });
   }
-  const [keys, found] = [new Array<string>(4000).fill(key).values(), new Set<never>()];
+  const keys = new Array<string>(4000).fill(key).values();
+  const found = new Set<never>();
   reads.findEach(keys, found);
   expect(found.size).toBe(200);
   expect([...keys].length).toBeGreaterThan(3950);

@@ -137,7 +137,8 @@ test("neither a nested put, a put that keeps its value nor a lease gets around t
 });
 
 test("a key and a value that fit by themselves may be too large together", () => {
-  const [key, value] = [new Uint8Array(mebibyte), new Uint8Array(mebibyte)];
+  const key = new Uint8Array(mebibyte);
+  const value = new Uint8Array(mebibyte);
   expect(() => new Store().transact({ kind: "put", key, value })).toThrow(String(2 * mebibyte));
 });
 
@@ -281,7 +282,8 @@ test("no key reaches the accounts, they add no revision, and their calls are rec
   expect(store.query(read, calls.readAccounts)).toMatchObject({ version: 1, bytes: bytes("users") });
   const get: Write = (c) => calls.encodeGet(c, "\x18\x19");
   const needs = (...writes: readonly Write[]) => {
-    const [request, query] = [new RequestWriter(), new QueryWriter()];
+    const request = new RequestWriter();
+    const query = new QueryWriter();
     request.begin({ client: 8, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 });
     query.begin(1);
     for (const each of writes) for (const writer of [request, query]) writer.add(each);
@@ -360,7 +362,9 @@ test("after any mix of imports and writes, the end of a lease deletes exactly th
     lease: fc.constantFrom(0n, 1n, 2n ** 32n),
   });
   const property = fc.property(fc.array(step, { maxLength: 16, size: "max" }), (steps) => {
-    const [store, leaseOfKey, granted] = [new Store(), new Map<string, bigint>(), new Set<bigint>()];
+    const store = new Store();
+    const leaseOfKey = new Map<string, bigint>();
+    const granted = new Set<bigint>();
     for (const [index, { kind, key, lease }] of steps.entries()) {
       const imported = change(key, 2, index + 2, 1, lease);
       if (kind === "import") {

@@ -70,7 +70,8 @@ test.each([1, 2, 3])("ranges of earlier revisions are right through compactions 
     }
     for (const width of [1, 1, 20, 2000]) {
       const [revision, keys] = copies[below(copies.length)] ?? expect.unreachable();
-      const [first, limit] = [below(2000), below(2) * below(100)];
+      const first = below(2000);
+      const limit = below(2) * below(100);
       const end = width === 1 ? undefined : width === 20 ? keyOf(first + width) : all.end;
       const found = keys.filter(([number]) => number >= first && number < first + width);
       const records = found.slice(0, limit || undefined).map(([number, text]) => `${keyOf(number)}=${text}`);

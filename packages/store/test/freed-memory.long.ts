@@ -105,7 +105,8 @@ test("steady updates use their memory again", () => {
 test("a restore frees the replaced state, but only after the snapshots that still read it", () => {
   const store = newStore();
   for (const number of range(400)) store.put(number);
-  const [abandoned, running] = [store.machine.snapshot(), store.machine.snapshot()];
+  const abandoned = store.machine.snapshot();
+  const running = store.machine.snapshot();
   store.machine.restore(calls.newStore().snapshot());
   abandoned.return?.();
   expect(store.freedSlabs()).toBe(0);

@@ -105,14 +105,16 @@ test("a snapshot keeps its changes while the store forgets them and writes other
   store.retain(10);
   for (let count = 0; count < 20; count++) store.put("a", String(count));
   const expected = Buffer.concat([...store.machine.snapshot()]);
-  const [kept, dropped] = [store.machine.snapshot(), store.machine.snapshot()];
+  const kept = store.machine.snapshot();
+  const dropped = store.machine.snapshot();
   dropped.return?.();
   for (let count = 0; count < 3000; count++) store.put("a", String(count % 100));
   expect(Buffer.concat([...kept]).equals(expected)).toBe(true);
 });
 
 test("after a restore, a key that is older than the history does not replace the value of the first change", () => {
-  const [store, restored] = [new Store(), new Store()];
+  const store = new Store();
+  const restored = new Store();
   store.put("old", "1");
   store.put("new", "2");
   store.compact(3);

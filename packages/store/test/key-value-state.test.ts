@@ -89,7 +89,8 @@ test.each([
         }
       };
       run(before);
-      const [capture, then] = [twins.state.capture(), new Map(twins.model)];
+      const capture = twins.state.capture();
+      const then = new Map(twins.model);
       run(after);
       twins.expectSame();
       expect(contents(capture)).toEqual(then);
@@ -117,7 +118,8 @@ test("entries of all sizes stay intact when their chunks are cleaned up, also in
     }
   };
   run(4000);
-  const [capture, then] = [twins.state.capture(), new Map(twins.model)];
+  const capture = twins.state.capture();
+  const then = new Map(twins.model);
   run(4000);
   expect(contents(capture)).toEqual(then);
   twins.state.release(capture);
@@ -126,7 +128,8 @@ test("entries of all sizes stay intact when their chunks are cleaned up, also in
 });
 
 test("keys that collide with one secret are spread with another", () => {
-  const [known, secret] = [newKeyHash([1, 2]), newKeyHash([3, 4])];
+  const known = newKeyHash([1, 2]);
+  const secret = newKeyHash([3, 4]);
   const slots = 256;
   const chosen = Array.from({ length: 64 * slots }, (_, i) => Buffer.from(`key${i}`)).filter(
     (key) => (known(key, 0, key.length) & (slots - 1)) === 0,

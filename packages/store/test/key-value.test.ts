@@ -47,7 +47,8 @@ class Store {
   }
 
   #ask<Reply>(how: "apply" | "query", write: (asked: ByteWriter) => void, read: (reply: ByteReader) => Reply): Reply {
-    const [asked, reply] = [new ByteWriter(), new ByteWriter()];
+    const asked = new ByteWriter();
+    const reply = new ByteWriter();
     write(asked);
     this.machine[how](new ByteReader(asked.take()), reply);
     const reader = new ByteReader(reply.take());
@@ -192,7 +193,8 @@ test("an unfinished snapshot remains readable when another state is restored", (
 test("the same keys give the same snapshot, however they were written", () => {
   fc.assert(
     fc.property(fc.uniqueArray(fc.string(), { maxLength: 40 }), fc.nat(), (names, turn) => {
-      const [one, other] = [new Store(), new Store()];
+      const one = new Store();
+      const other = new Store();
       for (const name of names) one.put(name, name);
       const from = turn % (names.length + 1);
       other.put("gone", "x");
@@ -269,7 +271,8 @@ test("cas of a missing key succeeds only if the client expects that it is missin
 
 test("data above a limit is refused before it is sent, and the error names the limit", () => {
   const store = new Store();
-  const [longKey, longValue] = ["é".repeat(limits.largeStoredBytes / 2 + 1), "v".repeat(limits.largeStoredBytes + 1)];
+  const longKey = "é".repeat(limits.largeStoredBytes / 2 + 1);
+  const longValue = "v".repeat(limits.largeStoredBytes + 1);
   for (const act of [
     () => store.put(longKey, ""),
     () => store.append(longKey, ""),
@@ -309,7 +312,8 @@ test("an append above the limit is refused by the machine, and changes nothing",
 test("the machine checks all limits again, because a client may not", () => {
   const machine = new KeyValueMachine();
   const apply = (write: (command: ByteWriter) => void): ByteReader => {
-    const [command, reply] = [new ByteWriter(), new ByteWriter()];
+    const command = new ByteWriter();
+    const reply = new ByteWriter();
     write(command);
     machine.apply(new ByteReader(command.take()), reply);
     return new ByteReader(reply.take());
@@ -335,7 +339,8 @@ test("the machine checks all limits again, because a client may not", () => {
 test("a store with revisions accepts larger values, which nodes without revisions would refuse", () => {
   const machine = new KeyValueMachine();
   const apply = (write: (command: ByteWriter) => void): ByteReader => {
-    const [command, reply] = [new ByteWriter(), new ByteWriter()];
+    const command = new ByteWriter();
+    const reply = new ByteWriter();
     write(command);
     machine.apply(new ByteReader(command.take()), reply, 1);
     return new ByteReader(reply.take());
@@ -368,7 +373,8 @@ test("text with half a surrogate pair is refused, because it has no bytes of its
 
 test("a refused command leaves nothing in the writer", () => {
   const writer = new ByteWriter();
-  const [long, cut] = ["k".repeat(limits.largeStoredBytes + 1), "\ud800"];
+  const long = "k".repeat(limits.largeStoredBytes + 1);
+  const cut = "\ud800";
   for (const encode of [
     () => encodePut(writer, long, "v"),
     () => encodePut(writer, "k", cut),

@@ -8,10 +8,12 @@ test("the records are in the order of their ids, and a copy does not change", ()
   const id = fc.oneof(fc.bigInt(1n, 30n), fc.constantFrom(2n ** 32n, 2n ** 63n, maxId - 1n, maxId));
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.boolean(), id, fc.nat(9)), { maxLength: 120, size: "max" }), (steps) => {
-      const [records, model] = [new LeaseRecords(4), new Map<bigint, bigint[]>()];
+      const records = new LeaseRecords(4);
+      const model = new Map<bigint, bigint[]>();
       const ids = () => [...BigUint64Array.from(model.keys()).sort()];
       for (const [index, [isSet, id, max]] of steps.entries()) {
-        const [copy, expected] = [records.copy(), ids().flatMap((each) => model.get(each) ?? [])];
+        const copy = records.copy();
+        const expected = ids().flatMap((each) => model.get(each) ?? []);
         if (isSet) {
           records.set(id, max, 2 ** 40 + index);
           model.set(id, [id, BigInt(max), BigInt(2 ** 40 + index)]);

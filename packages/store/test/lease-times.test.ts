@@ -14,7 +14,8 @@ test("a lease ends its full time after the check that saw its renewal, or after 
     fc.property(fc.array(step, { maxLength: 80, size: "max" }), (steps) => {
       const times = new LeaseTimes();
       const model = new Map<number, { lease: TimedLease; sinceMs?: number; isExtended?: boolean }>();
-      let [nowMs, elections] = [0, 0];
+      let nowMs = 0;
+      let elections = 0;
       for (const { kind, id, ms } of steps) {
         const lease = model.get(id)?.lease ?? newLease(id + 1);
         if (kind === "renew") {
@@ -87,7 +88,8 @@ test("while leases are granted, up to 10,000 ends that are not applied yet do no
 
 test("many renewed leases move to their new second in several checks, and delay no other", () => {
   const times = new LeaseTimes();
-  const [renewed, ending] = [grant(times, 15_000, 5), grant(times, 1, 5)];
+  const renewed = grant(times, 15_000, 5);
+  const ending = grant(times, 1, 5);
   times.check({ nowMs: 0, members: [] });
   for (const lease of renewed) times.renewed(lease);
   times.check({ nowMs: 3000, members: [] });

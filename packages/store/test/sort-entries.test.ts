@@ -23,7 +23,8 @@ test("keys that were added unsorted are in order, also after further changes", (
   const key = fc.string({ unit: fc.constantFrom("\0", "a", "\xff", "/shared/"), maxLength: 9 });
   fc.assert(
     fc.property(fc.uniqueArray(key, { maxLength: 2500, size: "max" }), key, (all, from) => {
-      const [keys, later] = [all.slice(0, all.length >> 1), all.slice(all.length >> 1)];
+      const keys = all.slice(0, all.length >> 1);
+      const later = all.slice(all.length >> 1);
       const state = filledWith(keys);
       expect(keysOf(state)).toEqual(keys.toSorted());
       for (const each of later) state.add(bytesOf(each), 0, each.length, bytesOf(""), 0, 0);

@@ -123,7 +123,8 @@ class EarlierMachine extends KeyValueMachine {
 }
 
 test("until revisions begin, replicas of an earlier release have exactly the same state", () => {
-  const [earlier, later] = [new Node(new EarlierMachine()), new Node()];
+  const earlier = new Node(new EarlierMachine());
+  const later = new Node();
   const lease: Write = (command) => encodeGrant(command, 5n, 10);
   for (const node of [earlier, later]) node.write(put("a", "1"), put("b", "2", 3n), lease, put("c", "3"));
   expect(Buffer.concat(later.saved()).equals(Buffer.concat(earlier.saved()))).toBe(true);
@@ -207,7 +208,8 @@ test("old revisions are removed by their age, and not earlier", () => {
 });
 
 test("without revisions, due commands change nothing, because other replicas may not know them", () => {
-  const [node, other] = [new Node(), new Node()];
+  const node = new Node();
+  const other = new Node();
   other.write(encodeBegin, (command) => encodeGrant(command, 5n, 1));
   other.replica.due(0);
   const due = other.replica.due(1000) ?? new Uint8Array(0);
@@ -218,7 +220,8 @@ test("without revisions, due commands change nothing, because other replicas may
 test("a cluster restored from a backup uses no revision that the old cluster may have used", () => {
   const node = new Node();
   node.write(encodeBegin, put("a", "1"), put("a", "2"), (command) => encodeGrant(command, 5n, 10), put("b", "1", 5n));
-  const [backup, revision] = [node.saved(), node.revision ?? 0];
+  const backup = node.saved();
+  const revision = node.revision ?? 0;
   node.write(put("a", "3"), put("a", "4"));
   const laterSlots = 2 ** 40;
   const restored = new Node();

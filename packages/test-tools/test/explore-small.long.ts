@@ -123,7 +123,8 @@ test("the state of a role includes its private fields", () => {
   }
   const reader = new StateReader([]);
   onTestFinished(() => reader.close());
-  const [one, other] = [new Outer(), new Outer()];
+  const one = new Outer();
+  const other = new Outer();
   expect(reader.textOf(one)).toBe(reader.textOf(other));
   one.add("a");
   expect(reader.textOf(one)).not.toBe(reader.textOf(other));

@@ -72,10 +72,12 @@ export class PlainSearch<Message extends { readonly kind: string }, Entry extend
     const { messages, roles } = this.#space;
     for (const [index, role] of roles.entries()) {
       const position = positions[index] ?? 0;
-      const [state, sent] = [role.stateOf(position), role.sentBy(position)];
+      const state = role.stateOf(position);
+      const sent = role.sentBy(position);
       for (const { effect } of role.reactions(state, this.#inbox(role, positions))) {
         const after = messages.union(sent, effect.sent);
-        const [changesRole, sendsNew] = [effect.next !== state, after !== sent];
+        const changesRole = effect.next !== state;
+        const sendsNew = after !== sent;
         if (changesRole || sendsNew) {
           yield { positions: positions.with(index, role.numberOf(effect.next, after)), role, changesRole, sendsNew };
         }

@@ -14,7 +14,8 @@ test("variants are made from the seeds that reached the rarest situations, in tu
 
 test("a variant has the cluster and the faults of its seed, and a different course", () => {
   const options = { seed: 3, protocol: "basic" };
-  const [run, variant] = [simulate(options), simulate({ ...options, seed: 3 + 2 ** 41 })];
+  const run = simulate(options);
+  const variant = simulate({ ...options, seed: 3 + 2 ** 41 });
   const planned = ({ schedule }: typeof run) => schedule.map(({ name, at }) => ({ name, at }));
   expect(planned(variant)).toEqual(planned(run));
   expect(variant.people).toBe(run.people);

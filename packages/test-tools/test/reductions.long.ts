@@ -134,7 +134,8 @@ test("fields that the state of a role in commit leaves out make no difference", 
 function checkFields<Message extends AnyMessage, Entry extends Message, Delivery>(
   cluster: SmallCluster<Message, Entry, Delivery>,
 ): void {
-  const [space, whole] = [spaceOf(cluster), spaceOf({ ...cluster, unused: [] })];
+  const space = spaceOf(cluster);
+  const whole = spaceOf({ ...cluster, unused: [] });
   // This finds all messages that the roles can send.
   findBreach(space, nothing);
   const others = [...whole.roles, ...whole.learners];
@@ -165,7 +166,8 @@ function compareStates<Message extends AnyMessage, Entry extends Message, Delive
   for (const [state, same] of pairs.values()) {
     for (const [one, two] of [[restart, restart] as const, ...inputs]) {
       if (one !== restart && role.table.isDiskLost(state) && withoutDisk(one) !== one) continue;
-      const [effect, expected] = [role.table.effect(state, one), other.table.effect(same, two)];
+      const effect = role.table.effect(state, one);
+      const expected = other.table.effect(same, two);
       expect(show(space, effect)).toBe(show(whole, expected));
       if (effect === undefined || expected === undefined) continue;
       pairs.set(`${effect.next} ${expected.next}`, [effect.next, expected.next]);

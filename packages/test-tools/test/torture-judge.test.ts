@@ -4,7 +4,9 @@ import { expect, test } from "vitest";
 import type { Answer, Entry, Request, Result } from "../src/torture/etcd/history.ts";
 import { Judge } from "../src/torture/etcd/judge/judge.ts";
 
-const [a, b, lease] = ["etcd/a", "etcd/b", 7n];
+const a = "etcd/a";
+const b = "etcd/b";
+const lease = 7n;
 const all = { key: "etcd/", end: "etcd0" };
 const unknown = { kind: "unknown", error: "no answer" } as const;
 const noLease = { kind: "refused", refusal: "noLease" } as const;
@@ -105,7 +107,8 @@ type Writer = (history: History, isWrong: boolean) => void;
 
 /** Judges after each entry, as during a run, or only at the end. */
 function judge(write: Writer, isWrong: boolean, when: "during" | "after"): Judge {
-  const [history, judge] = [new History(), new Judge(1)];
+  const history = new History();
+  const judge = new Judge(1);
   write(history, isWrong);
   const { entries } = history;
   const begins = entries.map((entry) => (entry.kind === "call" ? entry.began : entry.ended));
@@ -179,7 +182,8 @@ const mistakes: Readonly<Record<string, readonly [finding: RegExp, write: Writer
   "two writes with one revision": [
     /two writes have revision 2/,
     (history, isWrong) => {
-      const [early, revision] = [history.wait(0.01), isWrong ? 2 : 3];
+      const early = history.wait(0.01);
+      const revision = isWrong ? 2 : 3;
       history.create(a, 2);
       history.run(putOf(b, "1"), answered({ revision, reply: { kind: "put", previous: undefined } }), early);
       history.report(3, creation(created(b, "1", 3)));
@@ -260,7 +264,8 @@ const mistakes: Readonly<Record<string, readonly [finding: RegExp, write: Writer
       history.run({ kind: "delete", key: a }, unknown);
       history.run({ kind: "delete", ...all }, unknown);
       history.report(3, deletion(history.create(a, 2), 3));
-      const [first, second] = [history.create(a, 4), history.create(b, 5)];
+      const first = history.create(a, 4);
+      const second = history.create(b, 5);
       history.report(6, deletion(isWrong ? second : first, 6));
     },
   ],

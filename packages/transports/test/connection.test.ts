@@ -9,7 +9,8 @@ import { hear } from "../src/network/greeting.ts";
 import { chunkOf, creditChunk } from "../src/network/stream.ts";
 import { loopback, newNetworkEnd, until } from "./network-harness.ts";
 
-const [client, node] = [addressOf("client", 1), endpointOfNode(1)];
+const client = addressOf("client", 1);
+const node = endpointOfNode(1);
 const textChunk = (text: string): Uint8Array => chunkOf(Buffer.from(text), "text");
 
 /** A connection at which these bytes have arrived. */

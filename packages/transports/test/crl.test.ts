@@ -9,7 +9,8 @@ const [root = ""] = rootCertificates;
 const bytesOf = (hex: string): ArrayBuffer => Uint8Array.from(Buffer.from(hex, "hex")).buffer;
 
 type Attributes = Readonly<Record<string, Partial<asn1.AttributeValue>>>;
-const [commonName, organization] = ["2.5.4.3", "2.5.4.10"];
+const commonName = "2.5.4.3";
+const organization = "2.5.4.10";
 const usual: Attributes = { [commonName]: { utf8String: "Root" } };
 
 function nameOf(attributes: Attributes): asn1.Name {

@@ -68,7 +68,8 @@ test.each(["memory", "port"] as const)("a frame in parts is copied before the ca
 });
 
 test("a frame whose parts are all in shared memory arrives with all of them", () => {
-  const [{ transport }, other] = [newEnd(), new MessagePortTransport()];
+  const { transport } = newEnd();
+  const other = new MessagePortTransport();
   const [here, there] = newPath();
   transport.connect(peer, here);
   other.connect(1, there);
@@ -229,8 +230,10 @@ test.each(["port", "memory"] as const)(
 
 test("a sleeping thread gets a frame even if the path of the thread that had rung first was closed", async () => {
   const sleeper = newEnd();
-  const [lost, heard] = [newEnd(), newEnd()];
-  const [[here, there], [hereToo, thereToo]] = [newPath(), newPath()];
+  const lost = newEnd();
+  const heard = newEnd();
+  const [here, there] = newPath();
+  const [hereToo, thereToo] = newPath();
   sleeper.transport.connect(1, here);
   sleeper.transport.connect(2, hereToo);
   lost.transport.connect(peer, there);
@@ -247,7 +250,8 @@ test("a sleeping thread gets a frame even if the path of the thread that had run
 });
 
 test("frames that have arrived are not taken while the thread sends", async () => {
-  const [one, two] = [newEnd(), newEnd()];
+  const one = newEnd();
+  const two = newEnd();
   const [here, there] = newPath();
   one.transport.connect(peer, here);
   two.transport.connect(peer, there);

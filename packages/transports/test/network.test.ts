@@ -51,11 +51,9 @@ test("a server that listens on all addresses is reached over IPv4, and shows cal
 });
 
 test("an address that leads to a new end keeps its connection when the previous end is called elsewhere", async () => {
-  const [client, one, two] = [
-    newNetworkEnd(addressOf("client", 1)),
-    newNetworkEnd(endpointOfNode(1)),
-    newNetworkEnd(endpointOfNode(2)),
-  ] as const;
+  const client = newNetworkEnd(addressOf("client", 1));
+  const one = newNetworkEnd(endpointOfNode(1));
+  const two = newNetworkEnd(endpointOfNode(2));
   const place = await one.listen(loopback);
   // Like a load balancer, which forwards each connection to a running end.
   let target = place;
@@ -115,7 +113,8 @@ test("when too many bytes wait for all clients, those that do not read are disco
 });
 
 async function connected(options: Parameters<typeof newNetworkEnd>[1] = {}) {
-  const [server, client] = [newNetworkEnd(endpointOfNode(1), options), newNetworkEnd(endpointOfNode(2), options)];
+  const server = newNetworkEnd(endpointOfNode(1), options);
+  const client = newNetworkEnd(endpointOfNode(2), options);
   onTestFinished(() => [server, client].forEach((end) => end.close()));
   const arrived: Uint8Array[] = [];
   server.receive((frame) => void arrived.push(frame));
@@ -154,7 +153,8 @@ test.each(["admit", "recognise"])("a gate whose %s fails refuses the connection"
 });
 
 test("close frees every port, and ends the attempts to listen", async () => {
-  const [server, next] = [newNetworkEnd(endpointOfNode(1)), newNetworkEnd(endpointOfNode(1))];
+  const server = newNetworkEnd(endpointOfNode(1));
+  const next = newNetworkEnd(endpointOfNode(1));
   onTestFinished(() => next.close());
   const places = (await freePorts(2)).map((port) => ({ ...loopback, port }));
   for (const place of places) await server.listen(place);

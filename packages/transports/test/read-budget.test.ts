@@ -65,7 +65,8 @@ test.each([
   { name: "another node do not count", endpoint: endpointOfNode(2), counts: false },
 ])("the frames of $name", async ({ endpoint, counts }) => {
   using spend = vi.spyOn(ReadBudget.prototype, "spend");
-  const [server, sender] = [newNetworkEnd(endpointOfNode(1)), newNetworkEnd(endpoint)];
+  const server = newNetworkEnd(endpointOfNode(1));
+  const sender = newNetworkEnd(endpoint);
   onTestFinished(() => [server, sender].forEach((end) => end.close()));
   const arrived = new Promise<number>((resolve) => server.receive(({ length }) => resolve(length)));
   sender.dial(await server.listen(loopback));

@@ -49,7 +49,8 @@ test("a full ring accepts nothing until something is read, and an empty one retu
 
 test("an empty ring starts near its beginning again, so that a large one uses little memory", () => {
   const ring = newRing(1024 * 1024);
-  const [writer, reader] = [new RingWriter(ring), new RingReader(ring)];
+  const writer = new RingWriter(ring);
+  const reader = new RingReader(ring);
   for (let i = 0; i < 1000; i++) {
     const frame = new Uint8Array(3000 + i).fill(i);
     expect(write(writer, frame)).toBe(true);
@@ -108,7 +109,8 @@ test("a waiting thread is woken by the bell, and can be terminated", async () =>
 test("a resting thread sleeps through frames that may wait, until a path has 16 KiB of them", async () => {
   const bell = new Bell();
   const state = new Int32Array(bell.memory);
-  const [one, two] = [new MessagePortTransport(), new MessagePortTransport({ bell: bell.memory })];
+  const one = new MessagePortTransport();
+  const two = new MessagePortTransport({ bell: bell.memory });
   const [here, there] = newPath();
   one.connect(2, here);
   two.connect(1, there);
@@ -125,7 +127,8 @@ test("a resting thread sleeps through frames that may wait, until a path has 16 
     one.sendParts(2, [new Uint8Array(1000)], true);
     return Atomics.load(state, 0) === 0;
   };
-  const [waiting, resting] = [2, 3];
+  const waiting = 2;
+  const resting = 3;
   expect([wakes(resting), wakes(waiting), wakes(resting)]).toEqual([false, true, false]);
   const frames = Array.from({ length: 20 }, () => wakes(resting));
   expect(frames.indexOf(true)).toBeGreaterThan(10);
@@ -144,7 +147,8 @@ test("a resting thread sleeps through frames that may wait, until a path has 16 
 test("a busy thread that is called to its event loop goes there before it waits", async () => {
   const bell = new Bell();
   const isCalled = () => new Int32Array(bell.memory)[1] === 1;
-  const [one, two] = [new MessagePortTransport(), new MessagePortTransport({ bell: bell.memory })];
+  const one = new MessagePortTransport();
+  const two = new MessagePortTransport({ bell: bell.memory });
   const [here, there] = newPath({ by: "port" });
   one.connect(2, here);
   two.connect(1, there);

@@ -13,6 +13,7 @@ test("with a revocation list, an authority counts between its dates, whenever it
     now.mockReturnValue(time);
     return trust.objectionTo([new X509Certificate(authority)]) === undefined;
   };
-  const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
+  const from = Date.parse(validFrom);
+  const to = Date.parse(validTo);
   expect([from - 1, from, to, to + 1].map(countsAt)).toEqual([false, true, true, false]);
 });

@@ -9,7 +9,8 @@ import { kindOf } from "./plain-data.ts";
 const maxItems = 256;
 const itemBytes = 48;
 
-const [absent, whole] = [Symbol("absent"), Symbol("whole")];
+const absent = Symbol("absent");
+const whole = Symbol("whole");
 
 interface Observation {
   readonly original: object;
@@ -51,7 +52,8 @@ export class Observations {
 function holds({ original, key, found }: Observation): boolean {
   if (key !== whole) return Object.is(valueAt(original, key), found);
   // `contents` has stored a list.
-  const [before, now] = [found as readonly unknown[], contentsOf(original)];
+  const before = found as readonly unknown[];
+  const now = contentsOf(original);
   return before.length === now.length && before.every((item, at) => Object.is(item, now[at]));
 }
 

@@ -77,7 +77,9 @@ const textOf = (value: unknown): string => encodeState(copyOf(value));
 
 test("commands see and leave the same with drafts as with the objects themselves", () => {
   const check = fc.property(commands, (all) => {
-    const [real, kept, loaded] = [newState(), newState(), copyOf(newState())];
+    const real = newState();
+    const kept = newState();
+    const loaded = copyOf(newState());
     for (const command of all) {
       const { draft, commit } = begin(kept);
       const before = encodeState(kept);
@@ -97,7 +99,8 @@ test("commands see and leave the same with drafts as with the objects themselves
 
 test("a change on the views of another one is a savepoint", () => {
   const check = fc.property(commands, fc.array(fc.nat(2), { minLength: 6 }), (all, ways) => {
-    const [real, kept] = [newState(), newState()];
+    const real = newState();
+    const kept = newState();
     const outer = begin(kept);
     for (const [index, command] of all.entries()) {
       const way = ["direct", "nested", "discarded"][ways[index] ?? 0];
@@ -129,7 +132,8 @@ test("a record of this release keeps its meaning", () => {
   };
   const stored =
     "03210020000b04000000646174650422000b03000000736574200109000000000123010020020b010000006e020522000b040000006c6973742003090100000002200309040000000722000b0400000064617465200409050000000622000b0500000062797465732005090100000006010000000600010000002002";
-  const [real, loaded] = [newRoot(), newRoot()];
+  const real = newRoot();
+  const loaded = newRoot();
   command(real);
   applyRecord(loaded, Buffer.from(stored, "hex"));
   expect(loaded).toEqual(real);
@@ -194,7 +198,8 @@ test("a view that outlives its command refuses writes, and a later command store
 test("a snapshot contains nothing of the commands that run while it is written", () => {
   const check = fc.property(commands, (all) => {
     const kept = newState();
-    const [snapshot, writer] = [new ValueWriter(kept), new ByteWriter()];
+    const snapshot = new ValueWriter(kept);
+    const writer = new ByteWriter();
     for (const command of all) {
       snapshot.write(writer, writer.length + 15);
       const { draft, commit } = begin(kept);
@@ -257,7 +262,8 @@ test("a value that is not plain data leaves the state unchanged", () => {
 });
 
 test("the state shares no object with the user's code, and a key cannot reach a prototype", () => {
-  const [constant, kept] = [{ count: 0 }, { bytes: Uint8Array.of(1), byName: {} as Record<string, { count: number }> }];
+  const constant = { count: 0 };
+  const kept = { bytes: Uint8Array.of(1), byName: {} as Record<string, { count: number }> };
   for (const step of [0, 1]) {
     const { draft, commit } = begin(kept);
     const { byName, bytes } = draft;
@@ -317,7 +323,9 @@ test("bytes change only with the commit, and a set can be cleared", () => {
 });
 
 test("the state has copies of new dates and bytes", () => {
-  const [date, bytes, kept] = [new Date(0), Uint8Array.of(0), [] as unknown[]];
+  const date = new Date(0);
+  const bytes = Uint8Array.of(0);
+  const kept = [] as unknown[];
   const { draft, commit } = begin(kept);
   draft.push(date, bytes);
   commit();

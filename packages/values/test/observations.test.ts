@@ -58,7 +58,8 @@ const commands: readonly Use[] = [
 ];
 
 function outcomeOf(query: Use, command: Use) {
-  const [state, observations] = [newState(), new Observations()];
+  const state = newState();
+  const observations = new Observations();
   const before = bytesOf(query(new Change([state], observations).root(0) as typeof state));
   run(state, command);
   return { isSame: String(before) === String(bytesOf(query(state))), stillHold: observations.stillHold };

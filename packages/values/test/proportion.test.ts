@@ -34,7 +34,8 @@ function accesses(size: number, command: (state: State) => unknown, isDuringBase
     object: counted(Object.fromEntries(entries().map((entry, id) => [`k${id}`, entry])), size),
     array: counted(entries(), size),
   };
-  const [base, writer] = [new ValueWriter(state), new ByteWriter()];
+  const base = new ValueWriter(state);
+  const writer = new ByteWriter();
   // The base has read the three collections, but not all of their entries.
   if (isDuringBase) base.write(writer, 40 * size);
   count = 0;

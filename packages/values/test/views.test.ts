@@ -70,7 +70,8 @@ test("zod parses views", () => {
 });
 
 test("built-in code sees the entries of a map or set, not what it really contains", () => {
-  const [map, set] = [viewOf(new Map([["a", 1]])), viewOf(new Set([1, 2]))];
+  const map = viewOf(new Map([["a", 1]]));
+  const set = viewOf(new Set([1, 2]));
   const withReal = (method: string): unknown => Reflect.get(Set.prototype, method).call(new Set([2, 3]), set);
   expect([new Map(map), Object.fromEntries(map), [...map]]).toEqual([new Map([["a", 1]]), { a: 1 }, [["a", 1]]]);
   expect([new Set(set), Array.from(set), [...set]]).toEqual([new Set([1, 2]), [1, 2], [1, 2]]);

@@ -16,7 +16,8 @@ test("copies do not change, however many follow, and long ones have their own bu
 
 test("a frame from a slab equals one with its own buffer", () => {
   const codec = newCodec<basic.Message>(basic.layout);
-  const [from, to] = [addressOf("proposer", 1), addressOf("acceptor", 2)];
+  const from = addressOf("proposer", 1);
+  const to = addressOf("acceptor", 2);
   const frames = [new Slab(), undefined].map((slab) => {
     const writer = new FrameWriter(codec, { group: 3, checksum: true, slab });
     return [1, 2].map((ballot) => {

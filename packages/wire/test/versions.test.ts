@@ -49,7 +49,8 @@ test("each file of messages belongs to a protocol", () => {
 
 test("a frame is decoded with all its contents", () => {
   const frame = Uint8Array.from(Buffer.from(kept("frame.txt").trim(), "hex"));
-  const [from, to] = [addressOf("proposer", 2), addressOf("acceptor", 1)];
+  const from = addressOf("proposer", 2);
+  const to = addressOf("acceptor", 1);
   const read: unknown[] = [];
   readFrame(newCodec<multi.Message>(multi.layout), frame, { requireChecksum: true, group: 0 }, (...envelope) =>
     read.push(envelope),

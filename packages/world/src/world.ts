@@ -186,7 +186,8 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
 
   readonly #route = (address: Address): Endpoint => {
     const { cast, machines } = this.#options;
-    const [role, node] = [roleOf(address), homeOf(address)];
+    const role = roleOf(address);
+    const node = homeOf(address);
     if (role === "client") return node === 0 ? address : this.#route(addressOf("learner", node));
     if (machines.placement === "role" || machines.placement === role) return address;
     return addressOf(cast.rolesOf(node)[0] ?? "proposer", node);

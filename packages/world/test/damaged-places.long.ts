@@ -132,7 +132,8 @@ describe("damage before the last records of a log", () => {
 describe("the log of another node's acceptor in place of the own one", () => {
   function overwriteLog(small: SmallWorld): void {
     const { path } = awaitPlace(small, (each) => each.kind === "covered-record" && each.path.startsWith("/acceptor/"));
-    const [victim, another] = [small.victim(2), small.victim(3)];
+    const victim = small.victim(2);
+    const another = small.victim(3);
     expect(victim.lose()).toBe(true);
     victim.disk.isHarmed = true;
     const { files } = victim.disk;

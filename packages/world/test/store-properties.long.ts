@@ -228,7 +228,9 @@ test("the store answers like the model, now and for the past, also after restart
   const runs = fc.array(fc.tuple(steps, requests, fc.nat({ max: 4 })), { maxLength: 40, size: "max" });
   const property = fc.property(starts, runs, ranges, ({ slot, hasKey, keptChanges }, run, watched) => {
     // The other store is never restarted.
-    const [store, other, model] = [new Store(), new Store(), new StoreModel(false)];
+    const store = new Store();
+    const other = new Store();
+    const model = new StoreModel(false);
     const put: Write = (command) => calls.encodePut(command, "a", "before");
     for (const write of hasKey ? [put, calls.encodeBegin] : [calls.encodeBegin]) {
       for (const each of [store, other]) each.apply(write, calls.readOk, slot);

@@ -131,7 +131,8 @@ test.each([
       advance(all, report, context) {
         const receipt = advance(all, report, context);
         const journal = all.get(report.workflow)?.runs.get(report.id)?.journal;
-        const [before, last] = [journal?.at(-2), journal?.at(-1)];
+        const before = journal?.at(-2);
+        const last = journal?.at(-1);
         // These two were under way together.
         if (
           before &&

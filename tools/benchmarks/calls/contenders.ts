@@ -43,7 +43,8 @@ export function withContenders<Result>(use: (contenders: Contenders) => Promise<
 async function clientsOf({ client: folder, pids }: Servers) {
   const file = join(folder, "synod.yaml");
   const cluster = await connect({ ...(await loadClientConfigPromise({ file })), deadlineMs: 60_000 });
-  const [client, meter] = [cluster.client(), new Meter(pids)];
+  const client = cluster.client();
+  const meter = new Meter(pids);
   /** A program starts for each command, so it needs no warm-up. */
   const command = (items: number, words: readonly string[], input = "") =>
     meter.once(async () => {

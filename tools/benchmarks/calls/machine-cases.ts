@@ -88,7 +88,8 @@ export const machineCases: readonly Case[] = [
       );
     },
     async bullMq({ meter, queue: queueNamed, worker: workerOf }, concurrency, name) {
-      const [queue, closing] = [queueNamed(name), [] as Promise<void>[]];
+      const queue = queueNamed(name);
+      const closing = [] as Promise<void>[];
       const cost = await completed(
         meter,
         concurrency,
@@ -175,7 +176,8 @@ export const machineCases: readonly Case[] = [
 ];
 
 async function subscribed({ meter, cluster }: Synod, subscriptions: readonly AsyncIterable<unknown>[]): Promise<Cost> {
-  const [readers, { raise }] = [subscriptions.map((each) => each[Symbol.asyncIterator]()), cluster.clientOf(counters)];
+  const readers = subscriptions.map((each) => each[Symbol.asyncIterator]());
+  const { raise } = cluster.clientOf(counters);
   await Promise.all(readers.map((reader) => reader.next()));
   const news = readers.map((reader) => reader.next());
   let changes = 0;
@@ -196,7 +198,8 @@ async function completed(
   work: (ended: () => void, all: Promise<void>) => Promise<void>,
 ): Promise<Cost> {
   const round = async (): Promise<Cost> => {
-    const [jobs, all] = [await repeat(callers, add), Promise.withResolvers<void>()];
+    const jobs = await repeat(callers, add);
+    const all = Promise.withResolvers<void>();
     let left = jobs;
     return meter.once(() => work(() => void (--left === 0 && all.resolve()), all.promise).then(() => jobs));
   };

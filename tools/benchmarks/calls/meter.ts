@@ -19,7 +19,8 @@ export class Meter {
 
   /** @param work returns its number of items */
   async once(work: () => Promise<number>): Promise<Cost> {
-    const [seconds, ms] = [coreSeconds(this.#pids), performance.now()];
+    const seconds = coreSeconds(this.#pids);
+    const ms = performance.now();
     const items = await work();
     const elapsed = (1e3 * (performance.now() - ms)) / items;
     return { processor: (1e6 * (coreSeconds(this.#pids) - seconds)) / items, elapsed };

@@ -82,7 +82,8 @@ function readFile(file: string, { values, notices, faults }: Given): void {
   }
   if (!isRecord(content)) return void faults.push(`${file}: expected settings such as "name: default"`);
   const take = (name: string, value: unknown, key: string): void => {
-    const [text, where] = [textOf(name, value), `${key} in ${file}`];
+    const text = textOf(name, value);
+    const where = `${key} in ${file}`;
     if (text === "") return;
     // A template that was not filled in, such as {{ name }}, is a mapping in YAML.
     if (supported.some((flag) => flag === name) && [value].flat().some(isRecord))

@@ -72,7 +72,8 @@ class Reader {
 
   /** Earlier releases start with any value of this flag, so an invalid one is no fault. */
   electionTimeout(): number | undefined {
-    const [flag, form] = ["election-timeout", wholeNumber(0)] as const;
+    const flag = "election-timeout";
+    const form = wholeNumber(0);
     const text = this.#given.values.get(flag)?.text ?? "";
     if (text === "" || form.read(text) !== undefined)
       return this.bounded(flag, form, electionTimeouts.minMs, electionTimeouts.maxMs);
@@ -287,7 +288,9 @@ function plainClients(read: Reader): "plain" {
 
 /** As in etcd, a trusted authority makes certificates of clients necessary, even without `client-cert-auth`. */
 function clientTlsOf(read: Reader): PeerConfig["etcdTls"] {
-  const [certificate, key, authority] = [read.file("cert-file"), read.file("key-file"), read.file("trusted-ca-file")];
+  const certificate = read.file("cert-file");
+  const key = read.file("key-file");
+  const authority = read.file("trusted-ca-file");
   if (authority === undefined && read.get("client-cert-auth", yesOrNo) === true)
     read.fault(
       "trusted-ca-file",
@@ -312,10 +315,8 @@ function clientTlsOf(read: Reader): PeerConfig["etcdTls"] {
 function tlsRulesOf(read: Reader): NonNullable<EtcdSettings["tls"]> {
   const versions = { "TLS1.2": "TLSv1.2", "TLS1.3": "TLSv1.3" } as const;
   const version = oneOf("TLS1.2", "TLS1.3");
-  const [min, max] = [
-    read.get("tls-min-version", version) ?? "TLS1.2",
-    read.get("tls-max-version", version) ?? "TLS1.3",
-  ];
+  const min = read.get("tls-min-version", version) ?? "TLS1.2";
+  const max = read.get("tls-max-version", version) ?? "TLS1.3";
   if (min > max) read.fault("tls-min-version", `expected at most ${max}, as in --tls-max-version`);
   // As in etcd, the default has no key exchange by RSA, which lacks forward secrecy.
   const ciphers = read.get("cipher-suites", cipherSuites)?.join(":") ?? `${DEFAULT_CIPHERS}:!kRSA`;

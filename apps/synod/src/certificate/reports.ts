@@ -60,7 +60,8 @@ const endpointsOfAuthority = Effect.fnUntraced(function* (dir: string) {
 export const reportsOf = Effect.fnUntraced(function* (cluster: RemoteCluster) {
   const { roles } = yield* attempt(() => cluster.status());
   const known = [...cluster.nodes.keys()];
-  const [members, expected] = [membersIn(roles) ?? known, expectedMembers(roles, known)];
+  const members = membersIn(roles) ?? known;
+  const expected = expectedMembers(roles, known);
   const nodes = [...new Set([...expected, ...known])].sort((one, other) => one - other);
   const answers = yield* Effect.promise(() => Promise.all(nodes.map((node) => reportOf(cluster, node))));
   const reports = answers.filter((answer) => typeof answer !== "string");

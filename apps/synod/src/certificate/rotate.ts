@@ -14,7 +14,8 @@ import { lockAuthority } from "./authority-lock.ts";
 import { askNodes, reportsOf, type Reports } from "./reports.ts";
 
 /** Nodes and services check their files once a second, so files that were just copied need a moment. */
-const [looks, pause] = [10, "500 millis"] as const;
+const looks = 10;
+const pause = "500 millis";
 
 const outcomes = {
   trust: "each trusts the old and the new authority",

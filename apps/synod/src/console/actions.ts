@@ -20,7 +20,9 @@ export function actionsOf(
     "force-cancel-run": action((asked, id) => workflowOf(asked).cancel(id, { force: true })),
     "remove-run": action((asked, id) => workflowOf(asked).remove(id)),
     "signal-run": action(async (asked, id) => {
-      const [workflow, name, value] = [workflowOf(asked), asked.text("name"), fromReadableJson(asked.json("value"))];
+      const workflow = workflowOf(asked);
+      const name = asked.text("name");
+      const value = fromReadableJson(asked.json("value"));
       // The wait may have ended while the dialog was open. The signal would then be kept, and end a later wait.
       const run = await workflow.get(id);
       return run !== undefined && awaitedSignals(run).includes(name) && workflow.signal(id, name, value);

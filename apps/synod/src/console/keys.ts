@@ -12,7 +12,8 @@ import type { Source } from "./source.ts";
 const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
 
 export async function keysView(client: KeyValueClient, asked: Asked): Promise<Views["keys"]> {
-  const [prefix, from] = [asked.optional("prefix") ?? "", asked.optional("from")];
+  const prefix = asked.optional("prefix") ?? "";
+  const from = asked.optional("from");
   const after = from === undefined ? undefined : readKey(from, true);
   const [{ entries, next }, count] = await Promise.all([
     client.entriesBytes(prefix, { ...asked.options, after, limit: pageRows }),

@@ -19,9 +19,13 @@ export async function runsView(workflow: Workflow, asked: Asked): Promise<Views[
   // `list` refuses other states.
   const state = asked.optional("state") as RunState | undefined;
   const rows: RunSummary[] = [];
-  let [time, position] = [startedUntil, 0];
+  let time = startedUntil;
+  let position = 0;
   for await (const run of workflow.list({ ...asked.options, state, isNewestFirst: true, startedUntil })) {
-    if (run.startedAt !== time) [time, position] = [run.startedAt, 0];
+    if (run.startedAt !== time) {
+      time = run.startedAt;
+      position = 0;
+    }
     if (rows.length === pageRows) return { rows, counts, next: `${time}-${position}` };
     if (time !== startedUntil || position >= shown) rows.push(run);
     position += 1;
@@ -34,7 +38,8 @@ export async function runView(workflow: Workflow, asked: Asked): Promise<Views["
   if (run === undefined) return {};
   const end = Math.min(asked.whole("before") ?? Infinity, run.steps.length);
   const earlier = Math.max(0, end - pageSteps);
-  const [steps, later] = [run.steps.slice(earlier, end), run.steps.length - end];
+  const steps = run.steps.slice(earlier, end);
+  const later = run.steps.length - end;
   const result = run.state === "completed" ? showWhole(run.result) : undefined;
   return { run: { ...run, input: showWhole(run.input), result, steps, earlier, later } };
 }

@@ -10,7 +10,8 @@ import { stateView } from "./state.ts";
 
 export function viewsOf(source: Source): { readonly [View in keyof Views]: (asked: Asked) => Promise<Views[View]> } {
   const { cluster, name, mayWrite, problems } = source;
-  const [store, inspector] = [cluster.client(), cluster.inspect()];
+  const store = cluster.client();
+  const inspector = cluster.inspect();
   return {
     session: async () => ({ cluster: name, mayWrite }),
     nodes: () => nodesView(source),

@@ -8,13 +8,16 @@ export const fullShare = 0.99;
 /** More than in the alarm SynodHeapNearlyFull, because one look also counts garbage. */
 const heapShare = 0.9;
 /** The same as in the alarms SynodJobWaits, SynodCallStuck and SynodCallAborted. */
-const [oldJobMs, stuckMs, recentAbortMs] = [600_000, 5000, 900_000];
+const oldJobMs = 600_000;
+const stuckMs = 5000;
+const recentAbortMs = 900_000;
 const maxListed = 5;
 
 export function* heapProblems(seen: AnsweringNode): Generator<Problem> {
   const { node, status } = seen;
   // Only the node whose executor is in charge reports this limit.
-  const [sizeBytes, limitBytes] = [highestOf(seen, "machineBytes"), highestOf(seen, "machineLimitBytes")];
+  const sizeBytes = highestOf(seen, "machineBytes");
+  const limitBytes = highestOf(seen, "machineLimitBytes");
   if (limitBytes > 0 && sizeBytes >= quotaShare * limitBytes) {
     const size = `machines and jobs have ${showBytes(sizeBytes)} of the ${showBytes(limitBytes)} that the heap of node ${node} allows`;
     yield {
@@ -28,7 +31,8 @@ export function* heapProblems(seen: AnsweringNode): Generator<Problem> {
   }
   const threads = { consensus: roleOf(seen, "acceptor"), state: roleOf(seen, "learner"), executor: status.executor };
   for (const [thread, report] of Object.entries(threads)) {
-    const [usedBytes, maxBytes] = [Number(report?.heapBytes ?? 0), Number(report?.heapLimitBytes ?? Infinity)];
+    const usedBytes = Number(report?.heapBytes ?? 0);
+    const maxBytes = Number(report?.heapLimitBytes ?? Infinity);
     if (usedBytes < heapShare * maxBytes) continue;
     yield {
       kind: "heap",

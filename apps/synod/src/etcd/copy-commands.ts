@@ -123,7 +123,8 @@ const followUntilStopped = Effect.fnUntraced(function* (
 ) {
   const where = address.endpoints.join(",");
   const onNotice = noticeAbove(show);
-  let [hasCaughtUp, lastLine] = [false, ""];
+  let hasCaughtUp = false;
+  let lastLine = "";
   // Under constant writes it is always a little behind, so it has caught up when it has what etcd had one report ago.
   let reported = Infinity;
   const onProgress = (progress: FollowProgress): void => {

@@ -25,7 +25,8 @@ export const serveUp = Effect.fnUntraced(function* (
     }),
     (client) => Effect.sync(() => client.close()),
   );
-  const [store, renewals] = [yield* openClient, yield* openClient];
+  const store = yield* openClient;
+  const renewals = yield* openClient;
   let url = "";
   const source = clusterSource({
     name: cluster.options.data ?? randomUUID(),

@@ -43,7 +43,8 @@ export function targetOf(cluster: string, prefix: Uint8Array): string {
 }
 
 export async function writePlan(path: string, { steps, ...heading }: SavedPlan): Promise<void> {
-  const [hash, encodeStep] = [createHash("sha256"), Schema.encodeSync(StepLine)];
+  const hash = createHash("sha256");
+  const encodeStep = Schema.encodeSync(StepLine);
   const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
   const part = (lines: readonly string[]): Uint8Array => {
     for (const line of lines) hash.update(line);
@@ -61,7 +62,8 @@ export async function writePlan(path: string, { steps, ...heading }: SavedPlan):
 
 /** Undefined if there is no such file. */
 export async function readPlan(path: string): Promise<SavedPlan | undefined> {
-  const [hash, decodeStep] = [createHash("sha256"), Schema.decodeSync(StepLine)];
+  const hash = createHash("sha256");
+  const decodeStep = Schema.decodeSync(StepLine);
   const input = createReadStream(path);
   let heading: typeof Heading.Type | undefined;
   const steps: Step[] = [];

@@ -66,7 +66,9 @@ function showValue(summary: ValueSummary): string {
 
 /** Finds the first word that is wrong. */
 async function missingKey(asking: Asking, machine: string, keys: readonly string[]): Promise<NameNotFound> {
-  const [inspector, path, key] = [asking.cluster.inspect(), keys.slice(0, -1), keys.at(-1)];
+  const inspector = asking.cluster.inspect();
+  const path = keys.slice(0, -1);
+  const key = keys.at(-1);
   if (key === undefined) {
     const names = (await inspector.machines(asking.options)).map(({ name }) => name);
     return new NameNotFound(`there is no machine ${machine}`, machine, names);

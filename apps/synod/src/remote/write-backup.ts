@@ -50,7 +50,8 @@ export async function writeBackup(
 
 /** Removes the unfinished files of processes that were killed. A folder that others use too may not allow that. */
 async function removeAbandoned(path: string): Promise<void> {
-  const [folder, name] = [dirname(path), basename(path)];
+  const folder = dirname(path);
+  const name = basename(path);
   const remove = async (file: string): Promise<void> => {
     if (Date.now() - (await stat(file)).mtimeMs > abandonedMs) await rm(file);
   };

@@ -72,7 +72,8 @@ async function takeCommands(
   }
   terminal.prompt();
   const isStrict = Option.getOrElse(strict, () => terminal.isScript);
-  let [number, hasFailed] = [0, false];
+  let number = 0;
+  let hasFailed = false;
   for await (const line of lines) {
     number += 1;
     const cancelled = new AbortController();

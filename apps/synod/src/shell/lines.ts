@@ -55,7 +55,9 @@ class Line {
   }
 
   take(): string | LineError {
-    const [number, pieces, sizeBytes] = [this.#number, this.#pieces, this.#sizeBytes];
+    const number = this.#number;
+    const pieces = this.#pieces;
+    const sizeBytes = this.#sizeBytes;
     this.#number += 1;
     this.#pieces = [];
     this.#sizeBytes = 0;

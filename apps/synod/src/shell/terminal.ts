@@ -62,7 +62,8 @@ export function openPrompt({ stdin, stdout, stderr }: Screen = process): Termina
   /** Whether a command runs, or the first prompt is still to come. Lines that are entered meanwhile wait. */
   let isBusy = true;
   const prompt = (): void => {
-    [asking, isBusy] = [true, false];
+    asking = true;
+    isBusy = false;
     // The cursor stays where it is, because a part of the next line may have arrived already.
     input?.prompt(true);
   };
@@ -106,7 +107,10 @@ export function openPrompt({ stdin, stdout, stderr }: Screen = process): Termina
         isWarned = false;
       });
       opened.once("close", () => (input = undefined));
-      return entered.read(opened, () => ([asking, isBusy] = [false, true]));
+      return entered.read(opened, () => {
+        asking = false;
+        isBusy = true;
+      });
     },
     prompt,
     reply: (reply) => write(visibleData(reply), stdout),

@@ -94,7 +94,8 @@ test(
   async () => {
     const [drill, load] = await started("init", "D/client");
     await certificate(drill, "client billing --may write");
-    const [billing, node2] = [keysIn(drill.path("D/client-billing")), keysIn(drill.path("D/node2"))];
+    const billing = keysIn(drill.path("D/client-billing"));
+    const node2 = keysIn(drill.path("D/node2"));
     expect(await certificate(drill, "revoke D/client")).toContain("last administrator");
     expect(await certificate(drill, "revoke D/authority/key.pem")).toContain("belongs to an authority");
     expect(await certificate(drill, "revoke D/node1/node.yaml")).toContain("expected a certificate");

@@ -95,7 +95,8 @@ export class ExecutorHandle implements ExecutorLink {
   }
 
   report(): ExecutorReport {
-    const [thread, { figures, failedBegins }] = [this.#thread, this.#reports];
+    const thread = this.#thread;
+    const { figures, failedBegins } = this.#reports;
     const [count, kind = stepKind.none] = thread?.progress ?? [];
     const isRunning = this.#done !== undefined && kind !== stepKind.none && count === this.#seen.count;
     return {
@@ -128,7 +129,9 @@ export class ExecutorHandle implements ExecutorLink {
       startWorker(script, { ...options, resourceLimits: { ...resourceLimits, maxOldGenerationSizeMb } }, first),
     );
     const thread = { worker, port, progress };
-    [this.#seen, this.#least, this.#isMeasuring] = [{ count: 0, forMs: 0 }, { count: 0, bytes: 0 }, false];
+    this.#seen = { count: 0, forMs: 0 };
+    this.#least = { count: 0, bytes: 0 };
+    this.#isMeasuring = false;
     thread.worker.on("error", (failure) => {
       if (errorCode(failure) === "ERR_WORKER_OUT_OF_MEMORY") return this.#end(thread, "memory", "it ran out of memory");
       this.#starting?.reject(failure);

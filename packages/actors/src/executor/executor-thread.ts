@@ -12,7 +12,8 @@ import { betweenTurns, progressField, type ExecutorMessage, type ExecutorSetting
 /** The objects of machines may take this share of the heap. The rest is for the drafts of a large command, a new base, and a migration. */
 const heapShare = 1 / 4;
 /** Figures follow each other after this long, and after at least this many times as long as they took. */
-const [figuresMs, figuresFactor] = [1000, 200];
+const figuresMs = 1000;
+const figuresFactor = 200;
 
 const { modules, clock, port, progress, heapBytes }: ExecutorSettings = workerData;
 const tell = (message: ExecutorMessage): void => port.postMessage(message);

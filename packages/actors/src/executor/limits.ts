@@ -10,7 +10,9 @@ export const callLimits = { minMs: 100, defaultMs: 10_000, maxMs: 3_600_000 } as
 
 const mebibyte = 2 ** 20;
 /** In MiB: what a node needs without machines, and the range of the default heap. */
-const [nodeMiB, minHeapMiB, maxHeapMiB] = [192, 64, 4096];
+const nodeMiB = 192;
+const minHeapMiB = 64;
+const maxHeapMiB = 4096;
 /** Room for a few of V8's largest objects, which have 1 GiB. */
 const spareMiB = 4096;
 /** The longest wait for a thread to begin, and for another node that starts its executor. */

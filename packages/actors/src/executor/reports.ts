@@ -60,7 +60,8 @@ export class Reports {
   /** An executor without turns sends nothing, while its jobs grow older. */
   get figures(): ChargeReport | undefined {
     if (this.#last === undefined) return undefined;
-    const [{ figures, machines, atMs }, nowMs] = [this.#last, performance.now()];
+    const { figures, machines, atMs } = this.#last;
+    const nowMs = performance.now();
     return {
       ...figures,
       machines: machines.map(({ abortedAtMs, ...machine }) => ({

@@ -117,11 +117,12 @@ export class Inspector {
     if (this.#connection === undefined) return [];
     // A place that moves between two pages counts once.
     const byName = new Map<string, Map<number, Place>>();
-    for (let [from, hasMore] = [0, true]; hasMore;) {
+    for (let from = 0, hasMore = true; hasMore;) {
       const page = await this.#connection.session.query((query) => encodePlaces(query, from), readPlaces, options);
       for (const place of page.places)
         byName.set(place.name, (byName.get(place.name) ?? new Map()).set(place.id, place));
-      [from, hasMore] = [from + page.places.length, page.hasMore];
+      from = from + page.places.length;
+      hasMore = page.hasMore;
     }
     const locks = Array.from(byName, ([key, places]) => lockOf(key, [...places.values()]));
     return locks.toSorted((one, other) => (one.name < other.name ? -1 : 1));
@@ -155,7 +156,8 @@ async function allPages<Summary>(read: (after: string) => Promise<NamePage<Summa
 
 function lockOf(key: string, places: readonly Place[]): LockSummary {
   const clients = places.map(({ holder, token, ttlMs }) => ({ holder, token, ttlMs }));
-  const [holders, waiters] = [clients.filter(({ token }) => token > 0), clients.filter(({ token }) => token === 0)];
+  const holders = clients.filter(({ token }) => token > 0);
+  const waiters = clients.filter(({ token }) => token === 0);
   const semaphore = nameIn("semaphore", key);
   return {
     name: semaphore ?? key,

@@ -23,8 +23,10 @@ const maxRepeatedWeight = 1_000_000;
 const valueWeight = 10;
 
 export function toReadableJson(data: unknown): ReadableJson {
-  const [paths, open] = [new Map<object, Path>(), new Set<object>()];
-  let [repeatedWeight, openRepeats] = [0, 0];
+  const paths = new Map<object, Path>();
+  const open = new Set<object>();
+  let repeatedWeight = 0;
+  let openRepeats = 0;
   const convert = (value: unknown, path: Path): ReadableJson => {
     if (openRepeats > 0) repeatedWeight += valueWeight + lengthOf(path.at(-1)) + lengthOf(value);
     if (typeof value !== "object" || value === null) return ofPrimitive(value);

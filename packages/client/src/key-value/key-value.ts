@@ -142,7 +142,8 @@ export class KeyValueClient extends CoordinationClient {
     // Listing without a prefix would give all keys.
     if (prefix === undefined)
       throw new TypeError('prefix: expected a string or bytes, got undefined; "" means all keys');
-    const [ownPrefix, own] = [copyOf(prefix), ownOptions(options)];
+    const ownPrefix = copyOf(prefix);
+    const own = ownOptions(options);
     let count = 0;
     let after: Uint8Array | undefined;
     let hasBegun = false;

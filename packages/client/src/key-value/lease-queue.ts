@@ -59,7 +59,8 @@ export class LeaseQueue {
     { lease, id, value }: { readonly lease: bigint; readonly id: string; readonly value: Uint8Array },
     options?: CallOptions,
   ): Promise<JoinedEntry> {
-    const [prefix, suffix] = [this.#range.key, encodeKey(id)];
+    const prefix = this.#range.key;
+    const suffix = encodeKey(id);
     const key = new Uint8Array(prefix.length + suffix.length);
     key.set(prefix);
     key.set(suffix, prefix.length);

@@ -7,7 +7,8 @@ import { tellPages, type ReadPage } from "./whole-range.ts";
 
 export function pagesOf(store: Pick<KeyValueMachine, "query">, range: RangeRequest): AsyncIterable<RangePage> {
   const readPage: ReadPage = (request) => {
-    const [query, reply] = [new ByteWriter(), new ByteWriter()];
+    const query = new ByteWriter();
+    const reply = new ByteWriter();
     encodeRange(query, request);
     store.query(new ByteReader(query.view()), reply);
     const page = readRangePage(new ByteReader(reply.view()));

@@ -32,7 +32,9 @@ export function* tellHolders(link: LockLink, name: string, signal?: AbortSignal)
     const askedAt = time.now();
     const reply = yield* queue.query(lockCalls.look(queue.name, 0), lasting(signal));
     const { holder, token = 0, renewal = 0 } = reply.front ?? {};
-    const [seenAt, deadAt, generation] = [time.now(), queue.deadAt(reply), link.generation?.()];
+    const seenAt = time.now();
+    const deadAt = queue.deadAt(reply);
+    const generation = link.generation?.();
     // The answer shows nothing about a time after the question, and this process may have been blocked since.
     const isDead = askedAt >= deadAt;
     if (isDead) queue.expireFront();

@@ -59,7 +59,8 @@ export class LockQueue {
     const { time } = this.link;
     const over = abortedBy(signal);
     const stop = until === Infinity ? undefined : time.every(Math.max(1, until - time.now()), () => over.abort());
-    const [poll, options] = [lockCalls.look(this.name, id, seen), { ...lasting(over.signal), isLongPoll: true }];
+    const poll = lockCalls.look(this.name, id, seen);
+    const options = { ...lasting(over.signal), isLongPoll: true };
     try {
       while (!(yield* this.query(poll, options)).hasNews);
     } catch (failure) {

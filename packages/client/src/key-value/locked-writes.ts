@@ -65,7 +65,8 @@ export function casByRevision(
   value: Data,
   options: WriteOptions | undefined,
 ): Promise<boolean> {
-  const [wanted, next] = [expected === undefined ? undefined : encodeValue(expected), encodeValue(value)];
+  const wanted = expected === undefined ? undefined : encodeValue(expected);
+  const next = encodeValue(value);
   return store.atomically(async (attempt) => {
     const held = (await attempt.get(key))?.value;
     const isExpected =

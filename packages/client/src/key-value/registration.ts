@@ -65,7 +65,8 @@ export class Registration implements AsyncDisposable {
   async update(value: Data, options?: CallOptions): Promise<void> {
     requireKnown("update", options, storeOptions);
     // Encoding refuses an invalid value now, before an earlier update may write it as the newest one.
-    const [values, own] = [this.#values, { value: encodeValue(value) }];
+    const values = this.#values;
+    const own = { value: encodeValue(value) };
     values.push(own);
     try {
       await this.#write(own.value, options);
@@ -114,7 +115,8 @@ export class Registration implements AsyncDisposable {
   /** A new entry is made without a deadline, but the caller waits for it only until its own. */
   async #nextEntry(options: CallOptions | undefined): Promise<LeasedKey> {
     const { store, time } = this.#store;
-    const [afterMs, signal] = [admit(options), options?.signal];
+    const afterMs = admit(options);
+    const signal = options?.signal;
     const waiting = abortedBy(signal);
     const late = passed(afterMs, time, waiting.signal);
     try {

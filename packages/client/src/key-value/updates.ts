@@ -70,7 +70,8 @@ export class Updates {
     change: (value: Bytes | undefined) => Promise<Changed<Value>>,
     asked: WriteOptions | undefined,
   ): Promise<Value> {
-    const [key, options] = [encodeKey(given), ownOptions(asked)];
+    const key = encodeKey(given);
+    const options = ownOptions(asked);
     const name = byteString(key);
     const { time } = this.#connection;
     let queue = this.#queues.get(name);

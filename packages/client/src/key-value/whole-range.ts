@@ -75,8 +75,10 @@ export function* tellPages<Page extends AnyPage>(request: PageRequest, readPage:
   for (let page = first; ;) {
     const last = page.endsEarly ? page.records.at(-1)?.key : undefined;
     // The next key in the order of bytes is one byte longer, which may be too long for the store.
-    if (isByKey && last !== undefined && last.length <= maxKeyBytes) [key, skip] = [new Uint8Array(last), 1];
-    else skip += page.records.length;
+    if (isByKey && last !== undefined && last.length <= maxKeyBytes) {
+      key = new Uint8Array(last);
+      skip = 1;
+    } else skip += page.records.length;
     yield { ...page, revision: first.revision, count: first.count };
     if (!page.endsEarly) return;
     if (limit > 0) limit -= page.records.length;

@@ -80,8 +80,10 @@ export class KnownNodes {
    */
   learn({ nodes, members, highest }: Readonly<Record<string, unknown>>, reporter = 0): void {
     // A witness, or a node that is starting, does not know the members.
-    if (Array.isArray(members) && members.length > 0 && typeof highest === "number")
-      [this.#members, this.#highest] = [members, highest];
+    if (Array.isArray(members) && members.length > 0 && typeof highest === "number") {
+      this.#members = members;
+      this.#highest = highest;
+    }
     for (const [node, address] of Object.entries(Object(nodes)).slice(0, manyNodes)) {
       const place = readPlace(address);
       if (!/^[1-9]\d{0,8}$/.test(node) || place === undefined) continue;

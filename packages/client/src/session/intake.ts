@@ -157,7 +157,9 @@ export class Batch implements ReplyVisitor {
 
   /** Moves an unanswered call to another batch, which repeats it. */
   passOn(index: number, to: Batch, now: number): void {
-    const [decode, reject, signal] = [this.#decodes[index], this.#rejects[index], this.#signals?.get(index)?.signal];
+    const decode = this.#decodes[index];
+    const reject = this.#rejects[index];
+    const signal = this.#signals?.get(index)?.signal;
     const [since = 0, deadline = 0] = [this.#since[index], this.#deadlines[index]];
     const resolve = this.#settle(index);
     if (decode === undefined || resolve === undefined || reject === undefined) throw new RangeError(`no call ${index}`);
@@ -374,7 +376,8 @@ export class Intake {
 
   /** Moves the waiting calls to a new batch. Failed commands must not run after an outage only because they were beside these. */
   #withoutFailed(batch: Batch, now: number): Batch {
-    const [writer, rest] = [new RequestWriter(0, this.#options.requestBytes), new Batch(this.waiting)];
+    const writer = new RequestWriter(0, this.#options.requestBytes);
+    const rest = new Batch(this.waiting);
     writer.begin();
     for (const [index, command] of commandsOf(batch.bytes).entries()) {
       if (!batch.isOpen(index)) continue;

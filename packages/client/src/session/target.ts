@@ -193,7 +193,10 @@ export class Target {
    */
   redirect(leader: number, now: number): boolean {
     if (!this.followsLeader || leader === nodeOf(this.proposer) || !this.#reachable.includes(leader)) return false;
-    if (now >= this.#redirectsUntil) [this.#redirects, this.#redirectsUntil] = [0, now + redirectsMs];
+    if (now >= this.#redirectsUntil) {
+      this.#redirects = 0;
+      this.#redirectsUntil = now + redirectsMs;
+    }
     if (this.#redirects === maxRedirects) return false;
     this.#redirects += 1;
     this.follow(leader, now);

@@ -64,7 +64,8 @@ export class TestCluster implements AsyncDisposable {
     this.#time = new TestTime(now);
     this.#node = new TestNode(machines, { wallClock: this.#time.now, nowMs: this.#time.now }, quotaBytes);
     this.#session = new TestSession(this.#node, () => this.#wake());
-    const [isClosed, allow] = [(): boolean => this.#isClosed, (): void => undefined];
+    const isClosed = (): boolean => this.#isClosed;
+    const allow = (): void => undefined;
     const connection = {
       session: this.#session,
       time: this.#time,

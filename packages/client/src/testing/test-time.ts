@@ -34,7 +34,8 @@ export class TestTime implements Time {
     this.#nowMs = nowMs;
     for (const beat of [...this.#beats]) {
       if (beat.dueAtMs > nowMs || !this.#beats.has(beat)) continue;
-      [beat.dueAtMs, beat.hasRun] = [nowMs + beat.everyMs, true];
+      beat.dueAtMs = nowMs + beat.everyMs;
+      beat.hasRun = true;
       beat.run();
     }
   }

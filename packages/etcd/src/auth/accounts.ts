@@ -112,7 +112,8 @@ export function deleteRole(accounts: Accounts, name: string): Accounts {
 }
 
 export function grantPermission(accounts: Accounts, name: string, grant: Grant): Accounts {
-  const [key, end] = [bytesOf(grant.key), bytesOf(grant.end)];
+  const key = bytesOf(grant.key);
+  const end = bytesOf(grant.end);
   const isRange = end.length > 0 && !isOpen(end);
   if (key.length === 0 || (isRange && Buffer.compare(key, end) >= 0)) throw etcdError("invalidAuthManagement");
   const before = roleOf(accounts, name);

@@ -47,7 +47,8 @@ function merged(accounts: Accounts, { roles }: User, use: Use): readonly KeyBoun
 
 /** The last range that begins at the key or before it, by binary search. */
 function lastFrom(ranges: readonly KeyBounds[], key: Uint8Array): KeyBounds | undefined {
-  let [low, high] = [0, ranges.length];
+  let low = 0;
+  let high = ranges.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (Buffer.compare(ranges[middle]?.start ?? key, key) <= 0) low = middle + 1;

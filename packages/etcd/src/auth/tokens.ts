@@ -38,7 +38,8 @@ function verifyToken(accounts: Accounts, clusterId: bigint, token: string): Clai
   const claims = { user: Buffer.from(user, "base64url").toString(), revision: Number(revision), until: Number(until) };
   const expected = signToken(accounts, clusterId, claims);
   if (expected === undefined) return undefined;
-  const [right, given] = [Buffer.from(expected), Buffer.from(token)];
+  const right = Buffer.from(expected);
+  const given = Buffer.from(token);
   return right.length === given.length && timingSafeEqual(right, given) ? claims : undefined;
 }
 

@@ -90,7 +90,8 @@ async function* batchesOf(records: CopySource["records"]): AsyncGenerator<readon
     const recordBytes = bytesOf([record]);
     if (batch.length === mostRecords || (batch.length > 0 && sizeBytes + recordBytes > mostBytes)) {
       yield batch;
-      [batch, sizeBytes] = [[], 0];
+      batch = [];
+      sizeBytes = 0;
     }
     batch.push(record);
     sizeBytes += recordBytes;

@@ -111,7 +111,8 @@ export async function addAccounts(etcd: EtcdConnection, { users, roles }: Accoun
     await unless("roleAlreadyExists", etcd.call(`${auth}/RoleAdd`, NameRequest, HeaderOnly, { name }));
     const { perm: there } = await etcd.call(`${auth}/RoleGet`, RoleRequest, AuthRoleGetResponse, { role: name });
     for (const { type, ...range } of grants) {
-      const [key, end] = [Buffer.from(range.key, "base64"), Buffer.from(range.end, "base64")];
+      const key = Buffer.from(range.key, "base64");
+      const end = Buffer.from(range.end, "base64");
       // A role has one permission for each range, and a new one replaces it.
       const held = there.find((each) => key.equals(each.key) && end.equals(each.range_end))?.permType ?? type;
       const request = { name, perm: { permType: held === type ? type : "READWRITE", key, range_end: end } } as const;

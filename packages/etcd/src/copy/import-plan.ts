@@ -50,7 +50,8 @@ const changesPerTurn = 1000;
 export async function contentsOf(snapshot: EtcdSnapshot, last: Position | undefined): Promise<Contents> {
   const compacted = snapshot.compacted();
   const histories = new Map<string, KeyHistory>();
-  let [revision, count] = [compacted, 0];
+  let revision = compacted;
+  let count = 0;
   for (const { kind, record } of snapshot.changes()) {
     const { key, value, modRevision, lease } = record;
     const name = nameOf(key);
@@ -110,7 +111,8 @@ export async function planOf(
   const isSkipped = ({ imported, lastRevision }: KeyHistory): boolean =>
     imported !== undefined && lastRevision <= through;
   let lacking = [...histories.values()].filter(isSkipped).length;
-  let [hasImportedKeys, hasMatch] = [false, false];
+  let hasImportedKeys = false;
+  let hasMatch = false;
   const deleted: { readonly name: string; readonly isImported: boolean }[] = [];
   const staleKeys: string[] = [];
   const doubtfulKeys: string[] = [];

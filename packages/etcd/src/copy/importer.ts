@@ -126,7 +126,8 @@ export class Importer implements Disposable {
       if (isFull && batch.length > 0) {
         await this.#writeBatch(batch, modRevision - 1);
         onBatch();
-        [batch, sizeBytes] = [[], 0];
+        batch = [];
+        sizeBytes = 0;
       }
       batch.push(change);
       sizeBytes += bytesOf(change);

@@ -31,7 +31,10 @@ export class RequestBody implements RequestReader, AsyncIterable<Buffer> {
     const part = this.#parts[this.#taken];
     if (part === undefined) return undefined;
     this.#taken += 1;
-    if (2 * this.#taken >= this.#parts.length) [this.#parts, this.#taken] = [this.#parts.slice(this.#taken), 0];
+    if (2 * this.#taken >= this.#parts.length) {
+      this.#parts = this.#parts.slice(this.#taken);
+      this.#taken = 0;
+    }
     this.#stream.taken(part.length);
     return part;
   }

@@ -428,7 +428,8 @@ export class Http2Connection implements StreamConnection {
     this.#hasSettings = true;
     const before = this.#streamWindow;
     for (let at = 0; at < content.length; at += 6) {
-      const [setting, value] = [content.readUInt16BE(at), content.readUInt32BE(at + 2)];
+      const setting = content.readUInt16BE(at);
+      const value = content.readUInt32BE(at + 2);
       checkSetting(setting, value);
       if (setting === settings.tableBytes) this.headers.resize(value);
       if (setting === settings.windowBytes) this.#streamWindow = value;

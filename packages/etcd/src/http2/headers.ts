@@ -205,7 +205,8 @@ export class HeaderWriter {
   write(headers: readonly Header[]): Buffer {
     const written = this.#written.get(headers);
     if (written !== undefined) return written;
-    const [before, told] = [this.#before, this.#told.length];
+    const before = this.#before;
+    const told = this.#told.length;
     const bytes = [...before];
     this.#before = [];
     for (const { name, value } of headers) {

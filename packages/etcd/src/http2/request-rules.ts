@@ -2,7 +2,10 @@
 import type { Header } from "./headers.ts";
 
 /** A bit for each pseudo-header of a request. */
-const [method, scheme, path, authority] = [1, 2, 4, 8];
+const method = 1;
+const scheme = 2;
+const path = 4;
+const authority = 8;
 const required = method | scheme | path;
 
 /** Returns the length that a request declares for its body, or undefined if it declares none. */

@@ -42,7 +42,8 @@ class MessageReader {
     const read: Record<string, unknown> = { ...(type.empty as object) };
     while (this.#isBefore(end)) {
       const tag = this.#reader.tag();
-      const [number, wireType] = [tag >>> 3, tag & 7];
+      const number = tag >>> 3;
+      const wireType = tag & 7;
       const field = type.byNumber.get(number);
       if (field === undefined) this.#reader.skipType(wireType, 0, number);
       else if (!field.isRepeated) read[field.name] = this.#value(field, wireType, level);

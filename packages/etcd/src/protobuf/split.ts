@@ -24,7 +24,7 @@ export function afterFirst(fields: Buffer): Buffer {
 
 function endOf(elements: Buffer, start: number): number {
   let length = 0;
-  for (let [at, weight] = [start + 1, 1]; ; at++, weight *= 128) {
+  for (let at = start + 1, weight = 1; ; at++, weight *= 128) {
     const byte = elements.readUInt8(at);
     length += (byte & 127) * weight;
     if (byte < 128) return at + 1 + length;

@@ -156,7 +156,8 @@ function reasonOf(failure: unknown): string {
 /** Splits a stream into the messages of gRPC. The chunks of a large message are joined only once. */
 async function* messagesOf(stream: AsyncIterable<Buffer>): AsyncGenerator<readonly Buffer[], void> {
   let chunks: Buffer[] = [];
-  let [sizeBytes, neededBytes] = [0, headBytes];
+  let sizeBytes = 0;
+  let neededBytes = headBytes;
   for await (const chunk of stream) {
     chunks.push(chunk);
     sizeBytes += chunk.length;
@@ -169,7 +170,8 @@ async function* messagesOf(stream: AsyncIterable<Buffer>): AsyncGenerator<readon
       messages.push(rest.subarray(headBytes, neededBytes));
       rest = rest.subarray(neededBytes);
     }
-    [chunks, sizeBytes] = [[rest], rest.length];
+    chunks = [rest];
+    sizeBytes = rest.length;
     if (messages.length > 0) yield messages;
   }
 }

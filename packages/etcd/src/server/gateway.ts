@@ -112,14 +112,16 @@ export class Gateway {
 }
 
 async function writeInSteps(pieces: Iterable<string>, answer: HttpAnswer, call: Call): Promise<void> {
-  let [part, count] = ["", 0];
+  let part = "";
+  let count = 0;
   for (const piece of pieces) {
     part += piece;
     if (part.length < stepBytes && ++count < stepCount) continue;
     await answer.write(part);
     await scheduler.wait();
     if (call.signal.aborted) return;
-    [part, count] = ["", 0];
+    part = "";
+    count = 0;
   }
   if (part !== "") void answer.write(part);
 }

@@ -248,7 +248,8 @@ class StreamRequests implements RequestReader {
   }
 
   #pass(): void {
-    const [taker, stream] = [this.#taker, this.#stream];
+    const taker = this.#taker;
+    const stream = this.#stream;
     if (taker === undefined || this.#isPaused) return;
     // Taking a message may close the stream, which calls this again.
     this.#isPaused = true;

@@ -52,7 +52,8 @@ const silentMs = 60_000;
 const graceMs = 2000;
 
 /** A connection that drains takes calls for the first time, and closes when they are answered or after the second, in milliseconds. */
-const [drainMs, maxDrainMs] = [2000, 10_000];
+const drainMs = 2000;
+const maxDrainMs = 10_000;
 
 /** It is high because many clients may be behind one proxy. */
 const defaultMaxConnections = 10_000;

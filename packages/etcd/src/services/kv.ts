@@ -63,7 +63,8 @@ export function kvMethods(context: Context, limits: RequestLimits = {}): readonl
   const txnAnswer = (reply: TransactionReply) => txnResponse(reply, context.header(reply.revision));
   return [
     unary("/etcdserverpb.KV/Range", ["/v3/kv/range"], RangeRequest, RangeResponse, (request, call, parts) => {
-      const [range, options] = [rangeOf(request), readOptionsOf(call, request.serializable)];
+      const range = rangeOf(request);
+      const options = readOptionsOf(call, request.serializable);
       if (isHealthCheck(request))
         return requireHealth(context)
           .then(() => context.storeFor(call).range(range, options))

@@ -153,7 +153,8 @@ function downgradeRefusal(version: string): GrpcError {
 /** A checksum of this member's keys at a revision, or now for revision 0. */
 async function hashAt(context: Context, at: number, call: Call) {
   await context.access.confirm(call, (caller) => caller.requireAdministrator());
-  let [hash, hashed] = [0, at];
+  let hash = 0;
+  let hashed = at;
   const options = { ...optionsOf(call), signal: call.signal };
   for await (const { revision, keys } of encodedPagesOf(context.store, options, at > 0 ? at : undefined)) {
     hashed = revision;

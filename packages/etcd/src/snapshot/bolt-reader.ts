@@ -91,7 +91,8 @@ export class BoltFile {
 
   *#elements(page: Buffer, level: number, visited: Set<number>): Generator<BoltEntry, void> {
     if (page.length < pageHeadBytes || level > maxLevels) throw damaged();
-    const [kind, count] = [page.readUInt16LE(8), page.readUInt16LE(10)];
+    const kind = page.readUInt16LE(8);
+    const count = page.readUInt16LE(10);
     if (kind !== pageKind.leaf && kind !== pageKind.branch) throw damaged();
     let lastEnd = 0;
     for (let index = 0; index < count; index++) {
@@ -101,7 +102,8 @@ export class BoltFile {
         yield* this.#tree(numberAt(page, at + 8), level + 1, visited);
         continue;
       }
-      const [flags, from] = [page.readUInt32LE(at), at + page.readUInt32LE(at + 4)];
+      const flags = page.readUInt32LE(at);
+      const from = at + page.readUInt32LE(at + 4);
       const valueAt = from + page.readUInt32LE(at + 8);
       const end = valueAt + page.readUInt32LE(at + 12);
       if (from < lastEnd || end > page.length) throw damaged();

@@ -190,7 +190,8 @@ class Tree {
 
   /** Writes an element, and its key and value at `at`. Returns the size of key and value. */
   #leaf(page: Buffer, head: number, at: number, entry: number): number {
-    const [keyBytes, valueBytes] = [this.#entries.keyBytes(entry), this.#entries.valueBytes(entry)];
+    const keyBytes = this.#entries.keyBytes(entry);
+    const valueBytes = this.#entries.valueBytes(entry);
     page.writeUInt32LE(this.#flags, head);
     page.writeUInt32LE(at - head, head + 4);
     page.writeUInt32LE(keyBytes, head + 8);

@@ -32,7 +32,8 @@ export async function verifyChecksum(file: FileHandle): Promise<boolean> {
   const buffer = Buffer.alloc(readBytes);
   const read = async (at: number, length: number) =>
     buffer.subarray(0, (await file.read(buffer, 0, length, at)).bytesRead);
-  const [hash, end] = [createHash("sha256"), size - checksumBytes];
+  const hash = createHash("sha256");
+  const end = size - checksumBytes;
   for (let at = 0; at < end; at += readBytes) hash.update(await read(at, Math.min(readBytes, end - at)));
   const stored = await read(end, checksumBytes);
   if (!hash.digest().equals(stored)) throw new NoBoltFile("it is damaged: its SHA-256 does not match its content");

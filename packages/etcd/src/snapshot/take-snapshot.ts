@@ -91,7 +91,8 @@ function* closing(keys: KeyEntries, pages: Iterable<Buffer>): Generator<Buffer, 
 async function readKeys(store: Store, keys: KeyEntries, options?: ReadOptions, at?: number) {
   const leases = new Set<bigint>();
   // A new store has revision 1 without any change.
-  let [revision, lastChange] = [1, 1];
+  let revision = 1;
+  let lastChange = 1;
   let lastKey: Uint8Array = new Uint8Array(0);
   for await (const page of encodedPagesOf(store, options, at)) {
     revision = page.revision;

@@ -36,7 +36,8 @@ export class Backlogs {
   /** All watches have got their changes of this revision. */
   fit({ revision, changes }: RevisionChanges): void {
     if (this.#since.size + this.#lists.size === 0) return;
-    let [references, sizeBytes] = [0, 0];
+    let references = 0;
+    let sizeBytes = 0;
     for (const events of this.#lists) {
       references += events.changes.length;
       events.release();

@@ -9,7 +9,8 @@ const defaultPartBytes = 256 * 1024;
 /** Parts of at most this size together are under way. */
 const windowBytes = 2 * 1024 * 1024;
 /** Without progress, they are proposed again after this time. It doubles up to the second value. */
-const [minRepeatMs, maxRepeatMs] = [500, 8000];
+const minRepeatMs = 500;
+const maxRepeatMs = 8000;
 const overloadedMs = 40;
 
 export interface BatchesOptions {
@@ -55,7 +56,8 @@ export class Batches {
   add(bytes: Uint8Array): void {
     const { partBytes = defaultPartBytes } = this.#options;
     for (let at = 0; at < bytes.length; at += partBytes) {
-      const [number, isLast] = [++this.#lastPart, at + partBytes >= bytes.length];
+      const number = ++this.#lastPart;
+      const isLast = at + partBytes >= bytes.length;
       this.#parts.push({ epoch: this.epoch, number, isLast, bytes: bytes.subarray(at, at + partBytes) });
     }
     this.#batches.push({ bytes, lastPart: this.#lastPart, waiting: [] });
@@ -84,7 +86,10 @@ export class Batches {
     this.#window += count / this.#window;
     this.#repeatMs = minRepeatMs;
     // The parts before a dropped one are still applied.
-    if (!this.#isOverloaded || this.#proposed === 0) [this.#isOverloaded, this.repeatsAtMs] = [false, Infinity];
+    if (!this.#isOverloaded || this.#proposed === 0) {
+      this.#isOverloaded = false;
+      this.repeatsAtMs = Infinity;
+    }
     while (this.#batches[0] !== undefined && this.#batches[0].lastPart <= part) {
       for (const then of this.#batches.shift()?.waiting ?? []) then();
     }
@@ -94,13 +99,16 @@ export class Batches {
   /** The leader's queue had no room for a part, so the journals will refuse the later ones. */
   overloaded(): void {
     if (this.#proposed === 0 || this.#isOverloaded) return;
-    [this.#isOverloaded, this.#window] = [true, Math.ceil(this.#proposed / 2)];
+    this.#isOverloaded = true;
+    this.#window = Math.ceil(this.#proposed / 2);
     this.repeatsAtMs = Math.min(this.repeatsAtMs, this.#options.nowMs() + overloadedMs);
   }
 
   repeatIfDue(): void {
     if (this.#options.nowMs() < this.repeatsAtMs) return;
-    [this.#proposed, this.#repeatMs, this.repeatsAtMs] = [0, Math.min(2 * this.#repeatMs, maxRepeatMs), Infinity];
+    this.#proposed = 0;
+    this.#repeatMs = Math.min(2 * this.#repeatMs, maxRepeatMs);
+    this.repeatsAtMs = Infinity;
     this.#isOverloaded = false;
     this.#propose();
   }

@@ -205,7 +205,8 @@ export class Dispatcher {
     const epoch = this.#journals?.epoch ?? 0;
     const claim = (this.#claim ??= { nonce: 1 + Math.floor(random() * 2 ** 52), epoch, repeatsAtMs: 0 });
     if (epoch === claim.epoch && nowMs() < claim.repeatsAtMs) return;
-    [claim.epoch, claim.repeatsAtMs] = [epoch, nowMs() + repeatMs];
+    claim.epoch = epoch;
+    claim.repeatsAtMs = nowMs() + repeatMs;
     this.#propose(encodeDue(this.#address, [(command) => encodeClaim(command, epoch, claim.nonce)]));
   }
 
@@ -218,7 +219,8 @@ export class Dispatcher {
       nowMs,
       partBytes,
     });
-    [this.#claim, this.#wakeAtMs] = [undefined, 0];
+    this.#claim = undefined;
+    this.#wakeAtMs = 0;
   }
 
   /** Clients repeat their calls. What ran ahead of the log is undone. */
@@ -238,19 +240,23 @@ export class Dispatcher {
 
   #giveTurn(leads: boolean): void {
     const { nowMs, executor, machine } = this.#options;
-    const [journals, batches, now] = [this.#journals, this.#batches, nowMs()];
+    const journals = this.#journals;
+    const batches = this.#batches;
+    const now = nowMs();
     if (journals === undefined) return leads ? undefined : this.#reads.clear();
     if (now < this.#pausedUntilMs || batches?.isFull === true) return;
     const needsMachines = batches !== undefined || this.#claim !== undefined || now < this.#readAtMs + idleMs;
     if (!needsMachines) this.#unload();
     else this.#feed ??= new Feed([...journals.items, ...(batches?.unchosen ?? [])]);
     // A leader's executor answers only once it is in charge, because a machine may have to begin first.
-    const [requests, reads] = [this.#requests.next, leads && batches === undefined ? [] : this.#reads.next];
+    const requests = this.#requests.next;
+    const reads = leads && batches === undefined ? [] : this.#reads.next;
     const hasWork = requests.length + reads.length > 0 || now >= this.#wakeAtMs;
     if (this.#feed === undefined ? !this.#hasData : this.#feed.isEmpty && !hasWork) return;
     const fed = (this.#feed ?? new Feed([])).take();
     const turn = (this.#turn = { isWanted: true });
-    [this.#hasData, this.#wakeAtMs] = [this.#feed !== undefined, Infinity];
+    this.#hasData = this.#feed !== undefined;
+    this.#wakeAtMs = Infinity;
     executor.run(
       {
         ...fed,

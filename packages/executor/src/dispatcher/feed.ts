@@ -33,7 +33,7 @@ export class Feed {
 
   take(): Pick<Turn, "isFresh" | "feed" | "isFed"> {
     const feed: Uint8Array[] = [];
-    for (let [at, leftBytes] = [0, portionBytes]; leftBytes > 0; at++) {
+    for (let at = 0, leftBytes = portionBytes; leftBytes > 0; at++) {
       const part = this.#parts[at];
       if (part === undefined) break;
       // A message would carry all of a part's memory, also what is around the part.
@@ -41,7 +41,8 @@ export class Feed {
       leftBytes -= part.length;
     }
     this.#parts.splice(0, feed.length);
-    const [isFresh, isFed] = [this.#isFresh, this.#parts.length === 0];
+    const isFresh = this.#isFresh;
+    const isFed = this.#parts.length === 0;
     this.#isFresh = false;
     if (isFed) this.#behindBytes = 0;
     return { isFresh, feed, isFed };

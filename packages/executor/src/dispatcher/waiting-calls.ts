@@ -72,7 +72,9 @@ export class WaitingRequests {
   }
 
   clear(): void {
-    [this.#arrived, this.#admitted, this.#sizeBytes] = [[], [], 0];
+    this.#arrived = [];
+    this.#admitted = [];
+    this.#sizeBytes = 0;
     this.#next.clear();
   }
 
@@ -135,7 +137,8 @@ export class WaitingReads {
   }
 
   clear(): void {
-    [this.#reads, this.#sizeBytes] = [[], 0];
+    this.#reads = [];
+    this.#sizeBytes = 0;
     this.#open.clear();
   }
 }

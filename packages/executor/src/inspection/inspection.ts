@@ -43,7 +43,8 @@ export class Inspection {
   #summary(name: string): MachineSummary {
     const code = this.#machines.codeOf(name);
     const { version = code?.version ?? 0, sizeBytes = 0, timers = 0 } = this.#machines.summaryOf(name) ?? {};
-    const [commands, queries] = [Object.keys(code?.commands ?? {}), Object.keys(code?.queries ?? {})];
+    const commands = Object.keys(code?.commands ?? {});
+    const queries = Object.keys(code?.queries ?? {});
     const isBuiltIn = builtInMachines.some((each) => each.name === name);
     return { name, version, sizeBytes: Math.max(0, Math.round(sizeBytes)), timers, commands, queries, isBuiltIn };
   }

@@ -40,9 +40,11 @@ export interface StateRequest {
   readonly limit?: number | undefined;
 }
 
-const [defaultLimit, maxLimit] = [100, 1000];
+const defaultLimit = 100;
+const maxLimit = 1000;
 /** A value is small up to this weight: its characters and bytes, and `itemWeight` for each key and value in it. */
-const [smallWeight, itemWeight] = [400, 8];
+const smallWeight = 400;
+const itemWeight = 8;
 /** The characters or bytes in a page. */
 const partLength = 64 * 1024;
 /** To count the properties of an object takes as long as to list them. */
@@ -85,7 +87,8 @@ export class StatePages {
     }
     const kind = valueKindOf(value);
     if (typeof value === "string" || value instanceof Uint8Array) {
-      const [size, end] = [value.length, from + partLength];
+      const size = value.length;
+      const end = from + partLength;
       return { kind, size, value: value.slice(from, end), entries: [], next: end < size ? end : undefined };
     }
     return isObject(value) && kind !== "date"
@@ -94,7 +97,8 @@ export class StatePages {
   }
 
   #page(container: object, from: number, limit: number): Omit<StatePage, "kind"> {
-    const [kept, nowMs] = [this.#bookmarks.get(container), this.#nowMs()];
+    const kept = this.#bookmarks.get(container);
+    const nowMs = this.#nowMs();
     const untilMs = valueKindOf(container) === "object" ? nowMs + listedKeysMs : Infinity;
     const isValid = kept?.position === from && nowMs < kept.untilMs;
     const bookmark = isValid ? kept : { ...bookmarkAt(container, from), untilMs };
@@ -161,7 +165,8 @@ function sizeOf(value: unknown): number | undefined {
 
 function pairAt(container: unknown, key: StateKey): Pair | undefined {
   if (!isObject(container) || container instanceof Uint8Array) return undefined;
-  const [text, number] = [String(key), /^#?\d+$/.test(String(key)) ? Number(String(key).replace("#", "")) : undefined];
+  const text = String(key);
+  const number = /^#?\d+$/.test(String(key)) ? Number(String(key).replace("#", "")) : undefined;
   const atPosition = (): Pair | undefined => {
     const step = number === undefined ? undefined : bookmarkAt(container, number).step;
     return step === undefined || step.done === true ? undefined : pairOf(container, step.value);

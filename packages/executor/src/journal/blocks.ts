@@ -6,7 +6,8 @@ const minBlockBytes = 256;
  * Beyond `largeBytes`, blocks are cut from slabs, because glibc returns only buffers of that size to the system when they are freed.
  * Untouched pages take no memory.
  */
-const [largeBytes, slabBytes] = [4 * 1024 * 1024, 32 * 1024 * 1024];
+const largeBytes = 4 * 1024 * 1024;
+const slabBytes = 32 * 1024 * 1024;
 
 export class Blocks {
   readonly #full: Uint8Array[] = [];
@@ -38,7 +39,8 @@ export class Blocks {
     if (this.#usedBytes > 0) this.#full.push(this.#last);
     const blockBytes = Math.min(partBytes, Math.max(minBlockBytes, this.sizeBytes));
     if (this.#free.length === 0) this.#free = new Uint8Array(this.sizeBytes < largeBytes ? blockBytes : slabBytes);
-    [this.#last, this.#free] = [this.#free.subarray(0, blockBytes), this.#free.subarray(blockBytes)];
+    this.#last = this.#free.subarray(0, blockBytes);
+    this.#free = this.#free.subarray(blockBytes);
     this.#usedBytes = 0;
   }
 }

@@ -33,7 +33,8 @@ export class Journal {
       case "piece":
         return void this.#next?.base.append(body);
       case "rebased":
-        [this.#data, this.#next] = [this.#next ?? this.#data, undefined];
+        this.#data = this.#next ?? this.#data;
+        this.#next = undefined;
         return;
       default:
         return;
@@ -52,7 +53,9 @@ export class Journal {
       beginItem(start, kind, this.#name, body.sizeBytes);
       return [start.view(), ...body.parts];
     };
-    const [{ base, writes }, next, summary] = [this.#data, this.#next, new ByteWriter(128)];
+    const { base, writes } = this.#data;
+    const next = this.#next;
+    const summary = new ByteWriter(128);
     writeSummary(summary, this.#name, this.summary);
     const ofNext = next === undefined ? [] : [item("rebase"), item("piece", next.base), item("writes", next.writes)];
     return [item("base", base), item("writes", writes), ...ofNext, [summary.view()]].flat();

@@ -84,11 +84,14 @@ export class Journals {
 
   /** @throws RefusalError, DecodeError */
   apply(command: ByteReader): void {
-    const [kind, epoch, number] = [command.u8("kind"), command.integer("epoch"), command.integer("number")];
+    const kind = command.u8("kind");
+    const epoch = command.integer("epoch");
+    const number = command.integer("number");
     if (epoch !== this.epoch) throw new RefusalError("another executor has taken charge");
     if (kind === journalKind.claim) return this.#beginEpoch(number);
     if (number !== this.parts + 1) throw new RefusalError("it is not the next part");
-    const [isLast, bytes] = [command.flag("is last"), command.raw(command.remaining, "part")];
+    const isLast = command.flag("is last");
+    const bytes = command.raw(command.remaining, "part");
     this.parts = number;
     if (!isLast) return void (this.#incomplete ??= new Blocks()).append(bytes);
     const batch = [...(this.#incomplete?.parts ?? []), bytes];
@@ -104,7 +107,8 @@ export class Journals {
 
   /** Takes over a machine that replicas have run themselves. */
   adopt(name: string, version: number, roots: readonly object[], nowMs: number): void {
-    const [value, base] = [new ValueWriter(roots), new ByteWriter()];
+    const value = new ValueWriter(roots);
+    const base = new ByteWriter();
     value.write(base, Infinity);
     const journal = new Journal(name, base.view());
     journal.summary = { version, sizeBytes: Math.round(value.sizeBytes), timers: Object(roots[1]).byId.size };
@@ -138,7 +142,10 @@ export class Journals {
   }
 
   #beginEpoch(nonce: number): void {
-    [this.epoch, this.nonce, this.parts, this.#incomplete] = [this.epoch + 1, nonce, 0, undefined];
+    this.epoch = this.epoch + 1;
+    this.nonce = nonce;
+    this.parts = 0;
+    this.#incomplete = undefined;
     for (const journal of this.#byName.values()) journal.abandonRebase();
   }
 

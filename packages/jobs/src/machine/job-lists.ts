@@ -61,7 +61,8 @@ export function page(state: Queues, { queue: name, stage, from = Number.MIN_SAFE
   const queue = state.byName.get(name) ?? newQueue(name);
   const total = queue.counts[stage];
   const jobs: ListedJob[] = [];
-  let [sizeBytes, positions] = [0, 0];
+  let sizeBytes = 0;
+  let positions = 0;
   for (const [place, job] of stage === "active" ? inLeases(queue, from) : inLine(queue, queue[stage], from)) {
     const isFull = jobs.length >= jobLimits.pageJobs || sizeBytes >= jobLimits.pageBytes;
     if (isFull || ++positions > jobLimits.pagePositions) return { jobs, total, next: place };

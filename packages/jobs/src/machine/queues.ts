@@ -265,7 +265,8 @@ function buryTimer(
   timer: Readonly<Record<"machine" | "id" | "data" | "error", string>>,
   context: QueueContext,
 ): void {
-  const [name, { data }] = [timerQueueOf(timer.machine), timer];
+  const name = timerQueueOf(timer.machine);
+  const { data } = timer;
   requireText("data", data, Infinity);
   const steps = new Steps(state, state.byName.get(name) ?? newQueue(name), context);
   // A machine that was removed begins again with the same ids.

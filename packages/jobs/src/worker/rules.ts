@@ -60,7 +60,8 @@ function endOfGap(cron: string, timeZone: string, after: number, next: number): 
   const clock = clockOf(timeZone);
   const due = nextRun(cron, "UTC", clock(after))?.getTime();
   if (due === undefined || Math.floor(clock(next) / dayMs) <= Math.floor(due / dayMs)) return undefined;
-  let [before, reached] = [after, next];
+  let before = after;
+  let reached = next;
   while (reached - before > 1) {
     const middle = Math.floor((before + reached) / 2);
     if (clock(middle) < due) before = middle;

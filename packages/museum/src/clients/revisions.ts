@@ -25,7 +25,8 @@ function revokingReplica(replicaOptions: ReplicaOptions): Replica {
           expiry.write(expire);
           const reader = new ByteReader(expire.view(0));
           reader.u8("command kind");
-          const [low, high] = [reader.u32("lease"), reader.u32("lease")];
+          const low = reader.u32("lease");
+          const high = reader.u32("lease");
           encodeRevoke(command, (BigInt(high) << 32n) | BigInt(low));
         };
         yield { ...expiry, write };

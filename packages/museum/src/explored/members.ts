@@ -20,10 +20,8 @@ export const membersScenes = {
     "node 4 has replaced node 3, which node 1 does not know yet, and node 1 leads while node 2 still does",
 } as const;
 
-const [oldMembers, newMembers] = [
-  [1, 2, 3],
-  [1, 2, 4],
-];
+const oldMembers = [1, 2, 3];
+const newMembers = [1, 2, 4];
 /** The value of slot 1. */
 const theChange = "the new members";
 const candidates = [1, 2];

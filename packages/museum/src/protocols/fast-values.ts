@@ -23,8 +23,10 @@ const classicRule: Exhibit = {
     return {
       step(from, message, step) {
         if (message.kind === "Promised") {
-          if (message.ballot !== preparing)
-            [preparing, reported] = [message.ballot, new Map<fast.Slot, fast.SlotProposal>()];
+          if (message.ballot !== preparing) {
+            preparing = message.ballot;
+            reported = new Map<fast.Slot, fast.SlotProposal>();
+          }
           for (const proposal of message.accepted) {
             const before = reported.get(proposal.slot);
             if (before === undefined || proposal.ballot > before.ballot) reported.set(proposal.slot, proposal);

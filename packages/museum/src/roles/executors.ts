@@ -60,7 +60,8 @@ const batchAfterAGap: Exhibit = {
     newMachine: (store, host) =>
       new (class extends StoreWithMachines {
         override apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
-          const [{ journals }, part] = [this, new ByteReader(command.source, command.offset, command.endOffset)];
+          const { journals } = this;
+          const part = new ByteReader(command.source, command.offset, command.endOffset);
           if (part.u8("kind") === journalKind.part && part.integer("epoch") === journals?.epoch)
             journals.parts = Math.max(journals.parts, part.integer("number") - 1);
           super.apply(command, reply, slot);

@@ -70,7 +70,10 @@ const ballotRaisedInPlace: Exhibit = {
       output(out) {
         rewrite(out.send, ({ to, message }) => {
           if (message.kind !== "Accept" && message.kind !== "Heartbeat") return { to, message };
-          if (message.ballot !== led) [led, raised] = [message.ballot, 0];
+          if (message.ballot !== led) {
+            led = message.ballot;
+            raised = 0;
+          }
           return { to, message: raised > led ? { ...message, ballot: raised } : message };
         });
       },

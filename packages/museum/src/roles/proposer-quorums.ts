@@ -121,8 +121,10 @@ const oldVotesCommit: Exhibit = {
     return {
       step(from, message, step) {
         if (message.kind === "Promised") {
-          if (message.ballot !== preparing)
-            [preparing, promises] = [message.ballot, new Map<Address, multi.Promised>()];
+          if (message.ballot !== preparing) {
+            preparing = message.ballot;
+            promises = new Map<Address, multi.Promised>();
+          }
           promises.set(from, message);
           heldThrough = majorityHolds([...promises.values()], quorums.phase2);
         }

@@ -115,7 +115,10 @@ const secondValueInABallot: Exhibit = {
       output(out) {
         rewrite(out.send, ({ to, message }) => {
           if (message.kind !== "Accept") return { to, message };
-          if (message.slot >= highest) [newest, highest] = [message.value, message.slot];
+          if (message.slot >= highest) {
+            newest = message.value;
+            highest = message.slot;
+          }
           return { to, message: { ...message, value: newest ?? message.value } };
         });
       },

@@ -104,7 +104,10 @@ const confirmedForEver: Exhibit = {
       step(from, message, step) {
         step(from, message);
         const ballot = Number(status().ballot);
-        if (ballot !== led) [led, followers] = [ballot, new Map<Address, multi.HeartbeatAck>()];
+        if (ballot !== led) {
+          led = ballot;
+          followers = new Map<Address, multi.HeartbeatAck>();
+        }
         if (message.kind === "HeartbeatAck" && message.ballot === ballot) {
           followers.set(from, message);
         }

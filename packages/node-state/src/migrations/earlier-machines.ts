@@ -52,7 +52,8 @@ export class EarlierMachines {
   /** Returns the mark, if the command has made one. */
   command(command: ByteReader, reply: ByteWriter, slot: number): TimeMark | undefined {
     command.u8("kind");
-    const [machine, name] = [command.text("machine"), utf8Text(command.text("name"))];
+    const machine = command.text("machine");
+    const name = utf8Text(command.text("name"));
     const state = this.#states.get(machine);
     if (state === undefined) throw new RefusalError(`the cluster does not run the machine ${machine}`);
     const running = this.#running(machine, state);
@@ -64,7 +65,9 @@ export class EarlierMachines {
 
   activate(command: ByteReader, storeVersion: number): void {
     command.u8("kind");
-    const [name, running, version] = [command.text("machine"), command.u32("running"), command.u32("version")];
+    const name = command.text("machine");
+    const running = command.u32("running");
+    const version = command.u32("version");
     const old = this.#states.get(name);
     if (storeVersion < 2 || running !== (old?.version ?? 0)) throw new RefusalError("it is not due");
     const { initial, migrate } = this.#find(name, version);

@@ -104,7 +104,8 @@ export class RunningMachine {
   #run(name: string, input: unknown, reply: ByteWriter): void {
     const kept = this.#kept;
     const change = new Change();
-    const [added, cancelled]: [Timer[], number[]] = [[], []];
+    const added: Timer[] = [];
+    const cancelled: number[] = [];
     const run = this.#find(name);
     const context = this.#context(added, cancelled);
     writeAnswer(reply, run(change.view(kept.state), this.#checked(name, input), context));

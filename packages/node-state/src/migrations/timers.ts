@@ -51,7 +51,8 @@ export class Timers {
     if (last === undefined || heap.length === 0) return;
     let at = 0;
     for (;;) {
-      const [left, right] = [heap[2 * at + 1], heap[2 * at + 2]];
+      const left = heap[2 * at + 1];
+      const right = heap[2 * at + 2];
       const child = left && right && inOrder(right, left) < 0 ? right : left;
       if (child === undefined || inOrder(last, child) < 0) break;
       heap[at] = child;

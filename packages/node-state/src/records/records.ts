@@ -58,7 +58,9 @@ export class Records {
 
 function readCall(call: ByteReader): RecordCall {
   call.u8("kind");
-  const [record, name, input] = [call.text("record"), call.text("name"), readValue(call)];
+  const record = call.text("record");
+  const name = call.text("name");
+  const input = readValue(call);
   call.end("input");
   return { record, name, input };
 }

@@ -63,7 +63,8 @@ function thinned(marks: TimeMark[]): TimeMark[] {
   for (let share = 2 ** -13; ; share *= 2) {
     const kept: TimeMark[] = [];
     for (const [index, mark] of marks.entries()) {
-      const [before, after] = [kept.at(-1), marks[index + 1]];
+      const before = kept.at(-1);
+      const after = marks[index + 1];
       const mayGo = before && after && Math.abs(after.atMs - before.atMs) <= share * (1 + Math.abs(nowMs - after.atMs));
       if (mayGo !== true) kept.push(mark);
     }
@@ -88,7 +89,8 @@ export function markAsOf(marks: readonly TimeMark[], atMs: number, nowMs: number
 
 /** The first mark that contains a revision; undefined if the revision has none yet. */
 export function markOf(marks: readonly TimeMark[], revision: number): TimeMark | undefined {
-  let [low, high] = [0, marks.length];
+  let low = 0;
+  let high = marks.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if ((marks[middle]?.revision ?? Infinity) < revision) low = middle + 1;

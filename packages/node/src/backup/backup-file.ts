@@ -63,7 +63,8 @@ export function* encodeBackup(about: About, state: Iterable<Uint8Array>): Genera
 /** Lua writes numbers with 14 digits, so its clients of etcd, such as APISIX, lose the end of a longer revision. */
 const shortNumbers = 10 ** 14;
 /** At this rate, the numbers stay short until 2057. */
-const [clockStartMs, slotsPerMs] = [Date.UTC(2026, 0), 100];
+const clockStartMs = Date.UTC(2026, 0);
+const slotsPerMs = 100;
 
 /**
  * Clients remember revisions and lock tokens of the cluster that wrote the backup, and of clusters that were restored

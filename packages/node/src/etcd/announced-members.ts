@@ -121,7 +121,10 @@ export class AnnouncedMembers implements Membership {
   async #read(): Promise<readonly AnnouncedMember[]> {
     const read = (this.#reads += 1);
     const announced = await recently((options) => this.#log.announced(this.#ofCluster, options));
-    if (announced !== undefined && read > this.#knownRead) [this.#known, this.#knownRead] = [announced, read];
+    if (announced !== undefined && read > this.#knownRead) {
+      this.#known = announced;
+      this.#knownRead = read;
+    }
     return announced ?? this.#known;
   }
 

@@ -37,7 +37,8 @@ export const followEtcdKeys = Effect.fnUntraced(function* (
 
 /** @throws Error when a file is missing or incomplete, or the key does not belong to the certificate */
 export function keysOf(files: Files): TlsKeys {
-  const [certificate, key] = [readTextFile(files.certificate), readTextFile(files.key)];
+  const certificate = readTextFile(files.certificate);
+  const key = readTextFile(files.key);
   const authority = files.authority === undefined ? "" : readTextFile(files.authority);
   // TLS itself accepts empty texts. An empty file for the authority would then admit clients without a certificate.
   if (files.authority !== undefined && !authority.includes("CERTIFICATE-----")) {

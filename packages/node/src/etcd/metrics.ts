@@ -19,7 +19,9 @@ const metricOf =
     const read = typeof value === "function" ? value : () => (typeof value === "number" ? only(value) : value);
     return { name, type, help, read };
   };
-const [gauge, counter, histogram] = [metricOf("gauge"), metricOf("counter"), metricOf("histogram")];
+const gauge = metricOf("gauge");
+const counter = metricOf("counter");
+const histogram = metricOf("histogram");
 
 export function metricsFor(measured: Measured): readonly Metric[] {
   return [

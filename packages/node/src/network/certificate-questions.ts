@@ -44,7 +44,8 @@ export function answerAboutCertificates(
   const shown = { certificate: certificatesIn(certificate).join(""), authority: certificatesIn(authority).join("") };
   const clients = new Map<string, readonly [string, string]>();
   for (const endpoint of gate.clients) {
-    const [name, issuer] = [gate.clientAt(endpoint)?.name, transport.certificateOf(endpoint)?.issuer];
+    const name = gate.clientAt(endpoint)?.name;
+    const issuer = transport.certificateOf(endpoint)?.issuer;
     if (name !== undefined && issuer !== undefined) clients.set(`${name} ${issuer}`, [name, issuer]);
   }
   const ofCaller = transport.certificateOf(caller);

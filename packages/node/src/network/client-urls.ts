@@ -29,7 +29,8 @@ export class ClientUrls {
    * @param nodes those that this node knows; others are forgotten
    */
   hear(sender: number, said: unknown, nodes: readonly number[]): boolean {
-    const [before, heard] = [JSON.stringify(this.all), urlsIn(said)];
+    const before = JSON.stringify(this.all);
+    const heard = urlsIn(said);
     for (const node of this.#urls.keys()) if (node !== this.#node && !nodes.includes(node)) this.#urls.delete(node);
     for (const node of nodes) {
       if (node === sender || (node !== this.#node && !this.#urls.has(node))) this.#set(node, heard.get(node));

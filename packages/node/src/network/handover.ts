@@ -5,7 +5,8 @@ import { setTimeout } from "node:timers/promises";
 import type { RoleHost } from "./slow/slow-connections.ts";
 
 /** The time for one successor, and for all of them, in milliseconds. */
-const [successorMs, maxMs] = [500, 2000];
+const successorMs = 500;
+const maxMs = 2000;
 
 /**
  * Resolves when another node leads, or none can.

@@ -491,7 +491,8 @@ export class NodeLink {
   #reportEvent(peer: string, state: string, event: NoticeEvent): void {
     // Ports are removed from the key, because callers have a new port each time.
     const name = peer.replace(/( at .+|:\d+)$/, "");
-    const [last, atMs] = [this.#lastEvents.get(name), performance.now()];
+    const last = this.#lastEvents.get(name);
+    const atMs = performance.now();
     if (this.#lastEvents.size > 1000) this.#lastEvents.clear();
     this.#lastEvents.set(name, { state, atMs });
     if (last?.state === state && atMs - last.atMs < repetitionMs) return;

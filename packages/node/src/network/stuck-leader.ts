@@ -29,13 +29,15 @@ export class StuckLeader {
     const hasHalted = learner?.["halted"] === true;
     const keepsUp = this.#delivered > before || before >= Number(proposer["commitPoint"] ?? 0);
     if (learner !== undefined && !hasHalted && keepsUp) {
-      [this.#pauseSeconds, this.#waitedSeconds] = [1, 0];
+      this.#pauseSeconds = 1;
+      this.#waitedSeconds = 0;
       return undefined;
     }
     if (successor === undefined || slot < before || proposer["state"] !== "leading") return undefined;
     const pauseSeconds = Math.max(this.#pauseSeconds, hasHalted ? 0 : patienceSeconds);
     if (++this.#waitedSeconds <= pauseSeconds) return undefined;
-    [this.#pauseSeconds, this.#waitedSeconds] = [Math.min(2 * pauseSeconds, maxPauseSeconds), 0];
+    this.#pauseSeconds = Math.min(2 * pauseSeconds, maxPauseSeconds);
+    this.#waitedSeconds = 0;
     return successor;
   }
 }

@@ -93,7 +93,8 @@ export class Announcements {
     { founders, node, name }: { readonly founders: readonly Founder[]; readonly node: number; readonly name: string },
     signal: AbortSignal,
   ): Promise<readonly AnnouncedMember[]> {
-    const [client, ofCluster] = [recordOf(cluster, peerNames), this.ofCluster(founders)];
+    const client = recordOf(cluster, peerNames);
+    const ofCluster = this.ofCluster(founders);
     const members = await client.announced(ofCluster, { signal, deadlineMs });
     const memberAddresses = members.flatMap((member) => addressOf(member) ?? []);
     if (memberAddresses.join() !== this.#folder.record.memberAddresses?.join()) this.#folder.keep({ memberAddresses });

@@ -7,7 +7,8 @@ import { clusterOf, lineageOf, type Caller } from "./peer-state.ts";
 
 /** Whether the cluster with these founders comes from a recovery after the other one. */
 export function isLater(founders: readonly Founder[] = [], others: readonly Founder[] = []): boolean {
-  const [own, other] = [lineageOf(founders), lineageOf(others)];
+  const own = lineageOf(founders);
+  const other = lineageOf(others);
   if (own.cluster !== other.cluster) return false;
   if (own.generation !== other.generation) return own.generation > other.generation;
   // Copies of a recovered folder may get the same generation. Only one may stay, and one that has not begun has no name.

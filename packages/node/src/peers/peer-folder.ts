@@ -145,7 +145,8 @@ export class PeerFolder {
    */
   beginRecovered(founder: Founder, name: string, addresses: readonly string[]): void {
     const { cluster, generation: first } = lineageOf([founder]);
-    const [folder, generation] = [this.folderOf(1), first + randomInt(generationsOfCopies)];
+    const folder = this.folderOf(1);
+    const generation = first + randomInt(generationsOfCopies);
     const former = formerAddresses([...addresses, ...this.formerAddresses]);
     if (isThere(folder)) writeGeneration(folder, { ...readGeneration(folder), generation, former });
     this.keep({ name, founders: [{ ...founder, name, recovered: { cluster, generation } }], replaceable: undefined });

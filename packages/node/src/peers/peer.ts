@@ -38,9 +38,12 @@ interface Claimed {
 }
 
 /** The pauses between two rounds, in milliseconds. A peer that has waited for long asks less often. */
-const [minPauseMs, maxPauseMs, restMs] = [100, 1000, 10_000];
+const minPauseMs = 100;
+const maxPauseMs = 1000;
+const restMs = 10_000;
 /** A reason to wait is logged when it has lasted this long, and then again and again. */
-const [tellAfterMs, tellAgainMs] = [2000, 60_000];
+const tellAfterMs = 2000;
+const tellAgainMs = 60_000;
 /** How long a peer waits after its start for the calls of a cluster that lists it. These come sooner. */
 const callsMs = 3500;
 
@@ -167,7 +170,8 @@ export class Peer implements AsyncDisposable {
       this.#over.abort(new ConfigurationError({ message: "the peer was closed before it became a member" }));
     } catch (failure) {
       this.#over.abort(failure);
-      const [{ onGivenUp }, why] = [this.#options, errorMessage(failure)];
+      const { onGivenUp } = this.#options;
+      const why = errorMessage(failure);
       if (onGivenUp !== undefined) onGivenUp(why);
       else this.#tell(`${why}; this peer has stopped: restart the process`, "threadEnded");
     } finally {
@@ -252,7 +256,8 @@ export class Peer implements AsyncDisposable {
 
   /** @param wakes whether the asked peers should begin a round, even if this one is settled */
   async #ask(places: readonly Place[], wakes = false): Promise<readonly Asked[]> {
-    const [{ node }, announcements] = [this.#host, this.#announcements];
+    const { node } = this.#host;
+    const announcements = this.#announcements;
     const isSettled = !wakes && node !== undefined && (this.#waiting === undefined || announcements !== undefined);
     const caller = node && callerOf(await this.#state());
     const questionFor = (place: Place) => ({
@@ -292,7 +297,8 @@ export class Peer implements AsyncDisposable {
     others: readonly PeerAnswer[],
     name: string,
   ): Promise<string | undefined> {
-    const [{ founders, node = 0 }, { pendingFounder, generation }] = [this.#folder.record, this.#folder];
+    const { founders, node = 0 } = this.#folder.record;
+    const { pendingFounder, generation } = this.#folder;
     const callerAt = this.#workingCallerAt;
     this.#workingCallerAt = undefined;
     if (founders === undefined) return undefined;
@@ -413,7 +419,8 @@ export class Peer implements AsyncDisposable {
     if (this.#claimed?.cluster === claim.cluster && this.#claimed.node > view.highest) return this.#claimed;
     const { signal } = this.#stopping;
     const claimed = await withCluster(founders, places, this.#keys.keys, async (cluster) => {
-      const [client, announcements] = [recordOf(cluster, peerNames), this.#announcements];
+      const client = recordOf(cluster, peerNames);
+      const announcements = this.#announcements;
       if (announcements === undefined) return { node: await client.claim(claim, { signal }), id: undefined };
       const { peerUrls } = announcements.settings;
       return client.claimAnnounced({ ...claim, ...announcements.ofCluster(founders), peerUrls }, { signal });
@@ -431,7 +438,8 @@ export class Peer implements AsyncDisposable {
 
   /** Undefined if members are not announced, or the cluster does not answer. The role then says so. */
   async #announced(places: readonly Place[]): Promise<readonly AnnouncedMember[] | StorageError | undefined> {
-    const [announcements, { founders, node }] = [this.#announcements, this.#folder.record];
+    const announcements = this.#announcements;
+    const { founders, node } = this.#folder.record;
     if (announcements === undefined || founders === undefined || node === undefined) return undefined;
     const own = { founders, node, name: this.#own?.name ?? "" };
     return withCluster(founders, places, this.#keys.keys, (cluster) =>
@@ -480,7 +488,8 @@ export class Peer implements AsyncDisposable {
 
   readonly #answer = async (question: unknown): Promise<PeerAnswer> => {
     this.#announcements?.hear(question);
-    const [caller, { founders }] = [callerOf(Object(question).caller), this.#folder.record];
+    const caller = callerOf(Object(question).caller);
+    const { founders } = this.#folder.record;
     if (founders === undefined) this.#calledFrom ??= caller?.address;
     else if (caller !== undefined && workingEarlier(founders, [caller])) {
       this.#workingCallerAt = caller.address;

@@ -171,7 +171,8 @@ function changesAfter({ machine }: Replica, revision: number | undefined): reado
   const changes: Change[] = [];
   try {
     for (let from = { slot: revision + 1, index: 0 }; ;) {
-      const [query, reply] = [new ByteWriter(), new ByteWriter()];
+      const query = new ByteWriter();
+      const reply = new ByteWriter();
       encodeHistory(query, { key: new Uint8Array(0), end: Uint8Array.of(0), from, isContinued: true });
       machine.query(new ByteReader(query.view()), reply);
       const page = readHistory(new ByteReader(reply.view()));

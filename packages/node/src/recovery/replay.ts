@@ -38,7 +38,8 @@ export async function replay(survivors: readonly Survivor[], replaying: Replayin
   const first = firstMemberships(plan.configuration as Configuration);
   let memberships = first.from(restoreNewest(survivors, replaying)) ?? first;
   const logs = survivors.map(({ log }) => log);
-  const [start, last] = [replica.appliedSlot, Math.max(...logs.map(({ log }) => log.highest))];
+  const start = replica.appliedSlot;
+  const last = Math.max(...logs.map(({ log }) => log.highest));
   if (start === 0 && survivingValue(logs, 1) === undefined)
     throw new Error(
       "the survivors have neither a snapshot nor the beginning of the log; name another survivor with --from, or restore a backup",

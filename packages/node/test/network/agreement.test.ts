@@ -40,7 +40,8 @@ test("a single different value is found in any slot that both nodes have applied
 });
 
 test("a node that differs stops when no majority agrees with it, but only after all have reported", () => {
-  const [good, bad] = [applied(1, 9), applied(1, 9, { 5: "another" })];
+  const good = applied(1, 9);
+  const bad = applied(1, 9, { 5: "another" });
   const members = [1, 2, 3];
   /** Node 1 has applied `own`. The reports of the others arrive before a round, and again before each later one. */
   const judged = (own: AppliedValues, others: Readonly<Record<number, AppliedValues>>): readonly boolean[] => {
@@ -56,7 +57,8 @@ test("a node that differs stops when no majority agrees with it, but only after 
 });
 
 test("half of the members are no majority, so both halves stop", () => {
-  const [own, other] = [applied(1, 9), applied(1, 9, { 5: "another" })];
+  const own = applied(1, 9);
+  const other = applied(1, 9, { 5: "another" });
   const agreement = new Agreement(own);
   agreement.endRound([1, 2, 3, 4], reportsOf({ 2: own, 3: other, 4: other }));
   expect(agreement.endRound([1, 2, 3, 4], new Map()).mustStop).toContain("no majority");

@@ -81,7 +81,9 @@ test("a witness with another disk is sent to synod recover, and another node to 
 test("if lost nodes may join again, a node may return with a declared new disk or an earlier one, but with no other", () => {
   const folder = mkdtempSync(join(tmpdir(), "synod-gate-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  const [first, second, anew] = [newDisk(), newDisk(), newDisk(true)];
+  const first = newDisk();
+  const second = newDisk();
+  const anew = newDisk(true);
   const disks = new KnownDisks({ folder, rejoins: true });
   disks.check(2, first);
   expect(() => disks.check(2, second)).toThrow("--joining true");
@@ -92,7 +94,8 @@ test("if lost nodes may join again, a node may return with a declared new disk o
   expect(() => others.check(2, newDisk(true))).toThrow("with a new number");
 });
 
-const [cluster, otherCluster] = ["0f3ad2c1-5b7e-4c55-9a30-6f1f8f9b2f10", "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b11"];
+const cluster = "0f3ad2c1-5b7e-4c55-9a30-6f1f8f9b2f10";
+const otherCluster = "6f1c1d4e-0b1a-4c8e-9a53-0a4f1e0f7b11";
 const withTls = { cluster, tls: { authority: "" } };
 const withoutCertificate = { certificate: undefined, address: "127.0.0.1:50000" };
 
@@ -141,7 +144,8 @@ test("a node refuses a node with another cluster, protocol or state machine, and
 });
 
 test("a client has the permission of its certificate, and only peers accept one without an identity", () => {
-  const [node, peer] = [newGate(withTls), newGate({ ...withTls, isPeer: true })];
+  const node = newGate(withTls);
+  const peer = newGate({ ...withTls, isPeer: true });
   const mayOf = (gate: NodeGate, shown: Peer) => gate.admit(ofClient(), shown, undefined).about["may"];
   for (const gate of [node, peer]) {
     for (const may of ["read", "write", "administer"]) expect(mayOf(gate, holder(`client/a?may=${may}`))).toBe(may);

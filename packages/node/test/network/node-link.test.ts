@@ -80,7 +80,8 @@ async function silentPort(): Promise<number> {
 }
 
 test("a node reports once for each other node that it cannot be reached, with its address", async () => {
-  const [first, second] = [await silentPort(), await silentPort()];
+  const first = await silentPort();
+  const second = await silentPort();
   const { link, notices } = newLink(3, 0, { 1: first, 2: second });
   await link.open();
   await expect.poll(() => link.report().refused.failed).toBeGreaterThan(6);
@@ -99,7 +100,8 @@ test("the client URL of a node that is down outlasts a restart, reaches a new no
     await link.open();
     return link;
   };
-  const [one, two] = [await start(1, "http://one:2379"), await start(2, "http://two:2379")];
+  const one = await start(1, "http://one:2379");
+  const two = await start(2, "http://two:2379");
   const both = { 1: "http://one:2379", 2: "http://two:2379" };
   await expect.poll(() => two.clientUrls.all).toEqual(both);
   one.close();

@@ -12,7 +12,8 @@ import { NodeGate } from "../../src/network/gate.ts";
 import { Generation, readGeneration } from "../../src/network/generation.ts";
 import { NodeStarts } from "@synod/actors/internal";
 
-const [low, high] = [1, 2];
+const low = 1;
+const high = 2;
 let root = "";
 
 beforeEach(() => {
@@ -84,7 +85,8 @@ function meet(caller: Life, called: Life): void {
 
 /** Puts the folder back as it was when this was called. */
 function copyOf(node: number): () => void {
-  const [folder, copy] = [folderOf(node), join(root, `copy${node}`)];
+  const folder = folderOf(node);
+  const copy = join(root, `copy${node}`);
   cpSync(folder, copy, { recursive: true });
   return () => {
     rmSync(folder, { recursive: true });
@@ -122,13 +124,15 @@ test("a node is recognized after many starts while the others were down or ran a
   for (let times = 0; times < 3; times++) start(high);
   meet(start(high), start(low, true));
   meet(start(high, true), start(low));
-  const [caller, called] = [start(high), start(low)];
+  const caller = start(high);
+  const called = start(low);
   meet(caller, called);
   expect([caller, called].flatMap(({ failures }) => failures)).toEqual([]);
 });
 
 test("a copy made while the node ran is old once the node has recorded that it still runs", async () => {
-  const [running, other] = [start(high), start(low)];
+  const running = start(high);
+  const other = start(low);
   meet(running, other);
   const putBack = copyOf(high);
   await running.starts.recordRunning();

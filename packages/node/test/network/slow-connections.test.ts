@@ -6,7 +6,8 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { LastHeartbeats } from "../../src/network/slow/last-heartbeats.ts";
 import { SlowConnections } from "../../src/network/slow/slow-connections.ts";
 
-const [large, small] = [new Uint8Array(4096), new Uint8Array(4095)];
+const large = new Uint8Array(4096);
+const small = new Uint8Array(4095);
 const accept = (slot: number, value = large, ballot = 1): Message => ({
   kind: "Accept",
   ballot,

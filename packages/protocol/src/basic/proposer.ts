@@ -130,7 +130,8 @@ export class Proposer implements RoleMachine<Message, Entry, Delivery> {
 
   /** Sends the chosen value to a client or learner that asks after the decision. */
   #tell(to: Address, out: Output): void {
-    const [ballot, value] = [this.#ballot, this.#value];
+    const ballot = this.#ballot;
+    const value = this.#value;
     if (roleOf(to) === "client") out.send.push({ to, message: { kind: "Response", value } });
     if (roleOf(to) === "learner") out.send.push({ to, message: { kind: "Learned", ballot, value } });
   }

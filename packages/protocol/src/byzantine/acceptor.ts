@@ -121,7 +121,10 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
     switch (entry.kind) {
       case "Entered":
         this.#ballot = Math.max(this.#ballot, entry.ballot);
-        if (this.#ballot > firstBallot) [this.#view, this.#joined] = [undefined, noBallot];
+        if (this.#ballot > firstBallot) {
+          this.#view = undefined;
+          this.#joined = noBallot;
+        }
         return;
       case "Accept": {
         const { ballot, slot, value } = entry;

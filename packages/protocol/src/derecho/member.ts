@@ -363,7 +363,8 @@ export class Member implements RoleMachine<Message, Entry, Delivery>, Replicated
 
   #refuse({ client, sequence }: Origin, out: Output): void {
     const { view, attendance } = this.#part;
-    const [reachable, needed] = [attendance.present.length, majorityOf(view)];
+    const reachable = attendance.present.length;
+    const needed = majorityOf(view);
     out.send.push({ to: client, message: { kind: "NoQuorum", sequence, reachable, needed } });
   }
 

@@ -28,7 +28,8 @@ export class PastViews {
 
   of(slot: Slot): View | undefined {
     const index = this.#known.findLastIndex(({ view }) => slot > view.after);
-    const [known, next] = [this.#known[index], this.#known[index + 1]];
+    const known = this.#known[index];
+    const next = this.#known[index + 1];
     if (known === undefined) return undefined;
     const isWhole = next === undefined ? known.isMember : next.view.number === known.view.number + 1;
     return isWhole ? known.view : undefined;

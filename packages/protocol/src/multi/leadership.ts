@@ -24,7 +24,8 @@ import { Agenda, Window } from "./window.ts";
 const collectedBytes = 256 * 1024;
 
 /** A transfer gets time for its three round trips and one more, each as long as phase 1. It delays writes, so this has a limit. */
-const [answerTrips, maxAnswerElections] = [4, 10];
+const answerTrips = 4;
+const maxAnswerElections = 10;
 
 export class Leadership implements Leader {
   /** How long a transfer or a change of members waits for answers: an election time, or longer between distant nodes. */

@@ -47,7 +47,8 @@ export function survivingValue(
 ): { readonly value: Value; readonly isChosen: boolean } | undefined {
   let best: { readonly value: Value; readonly ballot: number } | undefined;
   for (const each of logs) {
-    const [value, ballot] = [each.log.valueOf(slot), each.log.ballotOf(slot)];
+    const value = each.log.valueOf(slot);
+    const ballot = each.log.ballotOf(slot);
     if (value === undefined) continue;
     if (each.isChosen(slot)) return { value, isChosen: true };
     if (best === undefined || ballot > best.ballot) best = { value, ballot };

@@ -15,7 +15,8 @@ export interface FetchOutput {
 }
 
 /** How many parts are requested at once. The largest number has as many bytes as a leader may have in flight. */
-const [minUnderWay, maxUnderWay] = [8, 32];
+const minUnderWay = 8;
+const maxUnderWay = 32;
 
 export class FetchedSnapshot {
   readonly learner: Address;

@@ -6,7 +6,8 @@ const digest = (bytes: Uint8Array): Uint8Array => Uint8Array.of(bytes.length, ..
 const configuration = byzantine.configurationOf(4, digest);
 const signature = Uint8Array.of(7);
 /** The first four bytes of a command are the number of bytes that follow. */
-const [a, b] = [Uint8Array.of(1, 0, 0, 0, 1), Uint8Array.of(1, 0, 0, 0, 2)];
+const a = Uint8Array.of(1, 0, 0, 0, 1);
+const b = Uint8Array.of(1, 0, 0, 0, 2);
 const noOp = new Uint8Array(0);
 const at = (node: number): Address => addressOf("acceptor", node);
 

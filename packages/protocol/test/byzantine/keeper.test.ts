@@ -6,7 +6,9 @@ import { beforeEach, expect, test } from "vitest";
 const digest = (bytes: Uint8Array): Uint8Array => Uint8Array.of(bytes.length, ...bytes.subarray(0, 8));
 const configuration = byzantine.configurationOf(4, digest);
 const signature = Uint8Array.of(7);
-const [a, b, c] = [Uint8Array.of(1, 0, 0, 0, 1), Uint8Array.of(1, 0, 0, 0, 2), Uint8Array.of(1, 0, 0, 0, 3)];
+const a = Uint8Array.of(1, 0, 0, 0, 1);
+const b = Uint8Array.of(1, 0, 0, 0, 2);
+const c = Uint8Array.of(1, 0, 0, 0, 3);
 const at = (node: number): Address => addressOf("acceptor", node);
 const own = addressOf("learner", 3);
 

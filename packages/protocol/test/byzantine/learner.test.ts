@@ -5,7 +5,8 @@ import { beforeEach, describe, expect, test } from "vitest";
 const digest = (bytes: Uint8Array): Uint8Array => Uint8Array.of(bytes.length, ...bytes.subarray(0, 8));
 const configuration = byzantine.configurationOf(4, digest);
 const signature = Uint8Array.of(7);
-const [a, b] = [Uint8Array.of(1, 0, 0, 0, 1), Uint8Array.of(1, 0, 0, 0, 2)];
+const a = Uint8Array.of(1, 0, 0, 0, 1);
+const b = Uint8Array.of(1, 0, 0, 0, 2);
 const at = (node: number): Address => addressOf("acceptor", node);
 
 let out = newOutput<byzantine.Message, byzantine.Entry, byzantine.Delivery>();

@@ -6,7 +6,8 @@ const digest = (bytes: Uint8Array): Uint8Array => bytes;
 const configuration = byzantine.configurationOf(4, digest);
 const signature = Uint8Array.of(1);
 const certificate = [1, 2, 3].map((acceptor) => ({ acceptor, signature }));
-const [a, b] = [Uint8Array.of(1), Uint8Array.of(2)];
+const a = Uint8Array.of(1);
+const b = Uint8Array.of(2);
 
 interface Held {
   readonly ballot: number;

@@ -16,7 +16,8 @@ import { limits } from "../../src/limits.ts";
 import { client, CommitRoles } from "./world.ts";
 
 const viewServer = addressOf("view-server", 1);
-const [primary, backup] = [addressOf("server", 2), addressOf("server", 3)];
+const primary = addressOf("server", 2);
+const backup = addressOf("server", 3);
 const key = Uint8Array.of(1);
 /** Longer than any server waits for another. */
 const long = 60;

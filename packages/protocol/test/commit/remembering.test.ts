@@ -212,7 +212,8 @@ test("commit: an acceptor drops its votes for a transaction whose outcome it mis
   for (const restart of [false, true]) {
     const play = new Play("commit");
     const { world } = play;
-    const [first, last] = [addressOf("acceptor", 1), addressOf("acceptor", 3)];
+    const first = addressOf("acceptor", 1);
+    const last = addressOf("acceptor", 3);
     world.loses = ({ to, message }) => to === first && message.kind === "Outcome";
     const transaction = play.open([1, 2]);
     play.commit(transaction, [1, 2]);

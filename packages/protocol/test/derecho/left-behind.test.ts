@@ -116,7 +116,8 @@ describe("the slots that a member reports as held", () => {
   });
 
   test("do not include values that the view has excluded, even after a restart without its snapshot", () => {
-    const [first, second] = [new Alone(), new Alone()];
+    const first = new Alone();
+    const second = new Alone();
     const values = Array.from({ length: 10 }, () => ({ value }));
     const log: derecho.Entry[] = [viewOf(1, 0, 1, 2, 3), { kind: "Held", from: 1, values }, { kind: "Trim", slot: 2 }];
     for (const entry of log) first.member.restore(entry);
@@ -372,7 +373,8 @@ describe("a member that answers but receives no more values", () => {
 });
 
 describe("a node that was removed", () => {
-  const [all, two] = [viewOf(1, 0, 1, 2, 3), viewOf(2, 0, 1, 2)];
+  const all = viewOf(1, 0, 1, 2, 3);
+  const two = viewOf(2, 0, 1, 2);
 
   test("may join again at once, and later each time if it never stays long", () => {
     const stays = new Stays(timing);

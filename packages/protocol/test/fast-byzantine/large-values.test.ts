@@ -108,7 +108,8 @@ function expectCommandsInFrames(sent: readonly Envelope<Message>[]): void {
 }
 
 test("a learner starts with a log that is larger than a frame", () => {
-  const [learner, out] = [new fastByzantine.Learner(configuration, 1, digest), newOut()];
+  const learner = new fastByzantine.Learner(configuration, 1, digest);
+  const out = newOut();
   for (const from of slots)
     learner.restore({ kind: "Chosen", from, values: [{ value: valueOf(from) }], trimmedThrough: 0 });
   learner.tick(out);
@@ -117,7 +118,8 @@ test("a learner starts with a log that is larger than a frame", () => {
 });
 
 test("a proposer gets more copies of a request in one turn than fit into a frame", () => {
-  const [proposer, out] = [new fastByzantine.Proposer(configuration, 2, digest), newOut()];
+  const proposer = new fastByzantine.Proposer(configuration, 2, digest);
+  const out = newOut();
   for (const sequence of slots)
     proposer.step(addressOf("client", 1), { kind: "Request", sequence, command: valueOf(1) }, out);
   proposer.flush(out);
@@ -125,7 +127,8 @@ test("a proposer gets more copies of a request in one turn than fit into a frame
 });
 
 test("the leader repeats a large proposal later than a small one", () => {
-  const [leader, out] = [new fastByzantine.Proposer(configuration, 1, digest), newOut()];
+  const leader = new fastByzantine.Proposer(configuration, 1, digest);
+  const out = newOut();
   leader.tick(out);
   for (const command of [valueOf(1), Uint8Array.of(1, 0, 0, 0, 1)])
     leader.step(addressOf("client", 1), { kind: "Request", sequence: 1, command }, out);

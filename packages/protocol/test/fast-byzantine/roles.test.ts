@@ -15,7 +15,8 @@ const digest = (value: Value): Uint8Array => value;
 function command(text: string): Value {
   return Uint8Array.of(text.length, 0, 0, 0, ...new TextEncoder().encode(text));
 }
-const [A, B] = [command("A"), command("B")];
+const A = command("A");
+const B = command("B");
 
 const proposer = (node: number): Address => addressOf("proposer", node);
 const acceptor = (node: number): Address => addressOf("acceptor", node);
@@ -271,7 +272,8 @@ describe("a proposer", () => {
 
   test("lets its acceptor vote for requests for which only the leader has room", () => {
     const small = configurationOf(6, { limits: { ...configuration.limits, queueBytes: A.length } });
-    const [role, own] = [played(new Proposer(small, 3, digest)), played(new Acceptor(small, 3, digest))];
+    const role = played(new Proposer(small, 3, digest));
+    const own = played(new Acceptor(small, 3, digest));
     const commands = [A, B, command("C"), command("D")];
     const sent = commands.flatMap(
       (each) => role.step(addressOf("client", 9), { kind: "Request", sequence: 1, command: each }).send,

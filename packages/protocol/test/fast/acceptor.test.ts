@@ -6,7 +6,8 @@ import { describe, expect, test } from "vitest";
 import { Acceptor, configurationOf, lowestOfTerm, type Entry, type Message } from "../../src/fast/internal.ts";
 import { acceptor, client, learner, ofKind, proposer, step, tick, type Did } from "./stage.ts";
 
-const [v, w] = [Uint8Array.of(1), Uint8Array.of(2)];
+const v = Uint8Array.of(1);
+const w = Uint8Array.of(2);
 const request = (command: Uint8Array): Message => ({ kind: "Request", sequence: 1, command });
 const prepare = (ballot: number): Message => ({ kind: "Prepare", ballot, from: 1 });
 const any = (ballot: number, from = 1): Message => ({ kind: "Any", ballot, from });

@@ -5,7 +5,8 @@ import { fastQuorums } from "../../src/fast/index.ts";
 const quorums = fastQuorums(6, 3, 4, 5);
 const value = (letter: string): Uint8Array => Uint8Array.of(letter.charCodeAt(0));
 /** The first ballots of two terms in which acceptors recover without the leader. */
-const [early, late] = [7, 22];
+const early = 7;
+const late = 22;
 
 function collided(): Collisions {
   const collisions = new Collisions(quorums, 64);

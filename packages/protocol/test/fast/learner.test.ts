@@ -7,7 +7,9 @@ import { newOutput } from "../../src/index.ts";
 import type { Delivery, Entry } from "../../src/fast/index.ts";
 import { acceptor, client, learner, ofKind, proposer, step, tick, type Did } from "./stage.ts";
 
-const [v, w, x] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
+const v = Uint8Array.of(1);
+const w = Uint8Array.of(2);
+const x = Uint8Array.of(3);
 const noOp = new Uint8Array(0);
 const configuration = configurationOf(5);
 const { learnerSlots } = configuration.limits;

@@ -3,8 +3,11 @@ import { describe, expect, test } from "vitest";
 import { countAcceptors, hasAcceptor, noAcceptors, noOp, sameValue, withAcceptor } from "../../src/internal.ts";
 import { fastQuorums, quorumOf, valueToPick, type FastQuorums } from "../../src/fast/internal.ts";
 
-const [v, w] = [Uint8Array.of(1), Uint8Array.of(2)];
-const [fastBallot, classicBallot, lower] = [10, 11, 5];
+const v = Uint8Array.of(1);
+const w = Uint8Array.of(2);
+const fastBallot = 10;
+const classicBallot = 11;
+const lower = 5;
 type Cast = { readonly ballot: number; readonly value: Uint8Array } | undefined;
 
 const systems: readonly FastQuorums[] = [

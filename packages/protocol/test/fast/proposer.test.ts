@@ -13,7 +13,9 @@ import {
 import { IndexedQueue } from "../../src/fast/recent.ts";
 import { acceptor, client, ofKind, proposer, step, tick, type Did } from "./stage.ts";
 
-const [v, w, x] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
+const v = Uint8Array.of(1);
+const w = Uint8Array.of(2);
+const x = Uint8Array.of(3);
 const usual = configurationOf(4);
 const nodes = [1, 2, 3, 4];
 

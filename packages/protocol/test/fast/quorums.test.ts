@@ -8,7 +8,8 @@ const setsOf = (acceptors: number, size: number): readonly number[] =>
 
 /** Whether every phase 1 quorum shares an acceptor with each phase 2 quorum, and with any two fast quorums. */
 function meet(acceptors: number, phase1: number, phase2: number, fast: number): boolean {
-  const [fasts, seconds] = [setsOf(acceptors, fast), setsOf(acceptors, phase2)];
+  const fasts = setsOf(acceptors, fast);
+  const seconds = setsOf(acceptors, phase2);
   return setsOf(acceptors, phase1).every(
     (first) =>
       seconds.every((second) => (first & second) !== 0) &&
@@ -17,7 +18,8 @@ function meet(acceptors: number, phase1: number, phase2: number, fast: number): 
 }
 
 test("quorums are accepted exactly when they share acceptors as Fast Paxos requires", () => {
-  let [taken, refused] = [0, 0];
+  let taken = 0;
+  let refused = 0;
   for (let acceptors = 1; acceptors <= 5; acceptors++) {
     const sizes = Array.from({ length: acceptors }, (_, index) => index + 1);
     for (const phase1 of sizes) {

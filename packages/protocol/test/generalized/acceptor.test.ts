@@ -10,7 +10,9 @@ import type { Delivery, Entry, Message } from "../../src/generalized/index.ts";
 const large = new Uint8Array(1000).fill(9);
 const bounds = { ...limits, historyCommands: 8, historyBytes: 1000, valueBytes: large.length, answerBytes: 1000 };
 const configuration = configurationOf(4, { limits: bounds });
-const [a, b, c] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
+const a = Uint8Array.of(1);
+const b = Uint8Array.of(2);
+const c = Uint8Array.of(3);
 const checkpoint = new Uint8Array(0);
 const client = addressOf("client", 9);
 const carried = (...commands: readonly Uint8Array[]) => commands.map((command) => ({ command }));
@@ -286,10 +288,8 @@ test("a large answer to Prepare has several pages, with the earliest instances f
   stage.turn(accept(1, 1, a, large), accept(1, 5, b, large), accept(1, 9, c));
   const page = (from: number) =>
     stage.turn([owner(6), { kind: "Prepare", ballot: 6, from }]).afterPersist.map(({ message }) => message);
-  const [first, second] = [
-    { slot: 1, ballot: 1, history: carried(a, large) },
-    { slot: 5, ballot: 1, history: carried(b, large) },
-  ];
+  const first = { slot: 1, ballot: 1, history: carried(a, large) };
+  const second = { slot: 5, ballot: 1, history: carried(b, large) };
   const answer = { kind: "Promised", ballot: 6, chosenThrough: 0 };
   expect(page(0)).toEqual([{ ...answer, from: 0, accepted: [first], next: 5 }]);
   expect(page(5)).toEqual([{ ...answer, from: 5, accepted: [second], next: 9 }]);

@@ -33,7 +33,8 @@ describe.each([1, 2, 3, 4])("histories of up to %i commands, under every relatio
   test("are equal, or prefixes of each other, exactly as their definition says", () => {
     for (const domain of domainsOf(count)) {
       eachPair(domain, true, (one, other) => {
-        const [first, second] = [history(domain, one), history(domain, other)];
+        const first = history(domain, one);
+        const second = history(domain, other);
         const same = domain.classOf[one] === domain.classOf[other];
         must(first.equals(second) === same, () => `equality of ${show(domain, one, other)}`);
         const prefix = domain.isPrefix(one, other);
@@ -45,7 +46,8 @@ describe.each([1, 2, 3, 4])("histories of up to %i commands, under every relatio
   test("have the bounds of their definition", () => {
     for (const domain of domainsOf(count)) {
       eachPair(domain, count < 4, (one, other) => {
-        const [first, second] = [history(domain, one), history(domain, other)];
+        const first = history(domain, one);
+        const second = history(domain, other);
         const meet = domain.meet(one, other);
         must(
           meet !== undefined && first.glb(second).equals(history(domain, meet)),
@@ -75,7 +77,8 @@ describe("the axioms of c-structs", () => {
   test("CS2: ⊑ is a partial order", () => {
     for (const domain of domainsOf(3)) {
       eachPair(domain, true, (one, other) => {
-        const [first, second] = [history(domain, one), history(domain, other)];
+        const first = history(domain, one);
+        const second = history(domain, other);
         must(first.isPrefixOf(first), () => `${show(domain, one)} is no prefix of itself`);
         const both = first.isPrefixOf(second) && second.isPrefixOf(first);
         must(both === first.equals(second), () => `antisymmetry: ${show(domain, one, other)}`);
@@ -90,7 +93,8 @@ describe("the axioms of c-structs", () => {
   test("CS3: when three are compatible, each is with the ⊔ of the others; bounds have no command of their own", () => {
     for (const domain of domainsOf(3)) {
       eachPair(domain, false, (one, other) => {
-        const [first, second] = [history(domain, one), history(domain, other)];
+        const first = history(domain, one);
+        const second = history(domain, other);
         const held = (command: number): boolean => first.has(commandOf(command)) || second.has(commandOf(command));
         const bounds = first.isCompatibleWith(second) ? [first.glb(second), first.lub(second)] : [first.glb(second)];
         for (const bound of bounds) {
@@ -111,7 +115,8 @@ describe("the axioms of c-structs", () => {
   test("CS4: compatible histories that both have a command have it in their ⊓", () => {
     for (const domain of domainsOf(4)) {
       eachPair(domain, false, (one, other) => {
-        const [first, second] = [history(domain, one), history(domain, other)];
+        const first = history(domain, one);
+        const second = history(domain, other);
         if (!first.isCompatibleWith(second)) return;
         for (const command of [0, 1, 2, 3].map(commandOf)) {
           const both = first.has(command) && second.has(command);

@@ -8,7 +8,9 @@ import { configurationOf, Learner } from "../../src/generalized/index.ts";
 import type { Delivery, Entry, Interference, Message } from "../../src/generalized/index.ts";
 
 const configuration = configurationOf(4);
-const [a, b, c] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
+const a = Uint8Array.of(1);
+const b = Uint8Array.of(2);
+const c = Uint8Array.of(3);
 const checkpoint = new Uint8Array(0);
 /** Commands a and b commute. Command c interferes with all others. */
 const interference: Interference = (one, other) => one[0] === 3 || other[0] === 3;

@@ -266,7 +266,8 @@ describe("where commands collide often", () => {
       return Array.from({ length: times }, (_, index) => {
         const ballot = 1 + 4 * index;
         const from = 2 * index;
-        const [one, other] = [Uint8Array.of(10, index), Uint8Array.of(11, index)];
+        const one = Uint8Array.of(10, index);
+        const other = Uint8Array.of(11, index);
         if (index > 0) stage.votes(ballot, { 1: [from], 2: [from], 3: [from], 4: [from] });
         stage.votes(ballot, {
           1: [from, one, other],

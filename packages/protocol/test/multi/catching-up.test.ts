@@ -231,7 +231,10 @@ describe("a learner that is behind", () => {
   function fetchOver(roundTripTicks: number, partTicks: number) {
     const role = fetching();
     const arrivals = [{ offset: 0, at: roundTripTicks }];
-    let [now, asked, maxUnderWay, parts] = [0, 0, 0, 0];
+    let now = 0;
+    let asked = 0;
+    let maxUnderWay = 0;
+    let parts = 0;
     const take = (output: ReturnType<typeof step>): void => {
       parts += output.deliver.length;
       for (const { message } of sent(output)) {

@@ -150,7 +150,8 @@ test.each([
   [3000, false],
 ])("under load, a joining node that stays %i ms behind becomes a member: %s", (behindMs, isReady) => {
   const changing = new Changing({ add: 4, remove: 0 }, membershipOf([1, 2, 3, 4], majority(4)));
-  const [slotsPerTick, nearSlots] = [20, 64];
+  const slotsPerTick = 20;
+  const nearSlots = 64;
   const ready = Array.from({ length: 50 * electionTicks }, (_, round) => {
     const commitPoint = round * slotsPerTick;
     if (changing.isReadyToCheck(commitPoint, nearSlots)) changing.beginCheck(round, commitPoint);

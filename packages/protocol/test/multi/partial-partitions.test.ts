@@ -19,7 +19,8 @@ const leads = (script: Script, node: number): boolean => script.status("proposer
 /** Only nodes of the same group reach each other. */
 function connect(script: Script, ...groups: readonly (readonly number[])[]): void {
   script.loses = ({ from, to }) => {
-    const [one, other] = [nodeOf(from), nodeOf(to)];
+    const one = nodeOf(from);
+    const other = nodeOf(to);
     return one !== 9 && one !== other && !groups.some((group) => group.includes(one) && group.includes(other));
   };
 }

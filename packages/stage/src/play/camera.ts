@@ -90,7 +90,10 @@ export class Camera implements Spectator {
   unitBegins(stage: WatchedStage): void {
     this.#stage = stage;
     const prologue = stage.clock - stage.now;
-    if (prologue !== this.#prologue) [this.#moments, this.#cutLinks] = [[], []];
+    if (prologue !== this.#prologue) {
+      this.#moments = [];
+      this.#cutLinks = [];
+    }
     this.#prologue = prologue;
     for (const move of this.#moves) if (move.at === stage.clock) make(move, stage);
   }

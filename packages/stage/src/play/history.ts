@@ -166,8 +166,10 @@ function operationsOf(messages: readonly TracedMessage[], reading: Reading): rea
       const answers = [...(heard.get(name) ?? []), JSON.stringify(reply.answer)];
       heard.set(name, answers);
       if (answers.filter((each) => each === answers.at(-1)).length < (reading.believes ?? 1)) continue;
-      if (operation.answered === undefined) [operation.answered, operation.answer] = [time, reply.answer];
-      else if (operation.answer !== reply.answer) operation.other ??= { at: time, answer: reply.answer };
+      if (operation.answered === undefined) {
+        operation.answered = time;
+        operation.answer = reply.answer;
+      } else if (operation.answer !== reply.answer) operation.other ??= { at: time, answer: reply.answer };
     }
   }
   return [...operations.values()].map(({ client, f, key, value, at, answered, answer, other }) => ({

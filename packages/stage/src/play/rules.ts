@@ -33,7 +33,9 @@ function causeOf({ moves }: Play, until: number, first: Choice): string {
   const wiped = rolesWith("wipe").filter((who) =>
     first.by.some((voter) => voter === who || who === `node ${nodeOf(voter)}`),
   );
-  const [lost, stubborn, liars] = [new Set(wiped.map(nodeOf)).size, rolesWith("insist"), rolesWith("lie")];
+  const lost = new Set(wiped.map(nodeOf)).size;
+  const stubborn = rolesWith("insist");
+  const liars = rolesWith("lie");
   const causes = [
     ...(lost > 0 ? [`${lostDisks[lost] ?? `${lost} disks`} ${lost === 1 ? "was" : "were"} lost`] : []),
     ...(stubborn.length > 0 ? [`${namesOf(stubborn)} proposed a value of its own`] : []),

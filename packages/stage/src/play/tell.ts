@@ -157,7 +157,8 @@ function fatesOf(group: readonly TracedMessage[], wasUp: (name: string) => boole
 
 /** Receivers that were already down, or crashed while the message was on its way. */
 function downOf(names: readonly string[], wasUp: (name: string) => boolean): readonly string[] {
-  const [crashing, down] = [names.filter(wasUp), names.filter((name) => !wasUp(name))];
+  const crashing = names.filter(wasUp);
+  const down = names.filter((name) => !wasUp(name));
   return [
     ...(down.length === 0 ? [] : [`${capital(namesOf(down))} ${down.length === 1 ? "is" : "are"} down.`]),
     ...(crashing.length === 0

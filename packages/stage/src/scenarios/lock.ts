@@ -107,7 +107,8 @@ class Storage extends Part {
   }
 }
 
-const [service, storage] = [addressOf("server", 1), addressOf("server", 2)];
+const service = addressOf("server", 1);
+const storage = addressOf("server", 2);
 
 function lockScenario(name: string, title: string, summary: string, checksTokens: boolean): Scenario {
   const run = (): Trace => {

@@ -7,7 +7,10 @@ import type { Random } from "@synod/protocol";
 /** Random numbers in [0, 1), 2^32 different ones. */
 export function seededRandom(seed: number): Random {
   const fill = splitmix32(seed);
-  let [a, b, c, d] = [fill(), fill(), fill(), fill()];
+  let a = fill();
+  let b = fill();
+  let c = fill();
+  let d = fill();
   return () => {
     const result = Math.imul(rotateLeft(Math.imul(b, 5), 7), 9) >>> 0;
     const shifted = b << 9;

@@ -14,7 +14,8 @@ export function ok(holds: boolean, what: string): asserts holds {
 
 /** Compares plain data: numbers, strings, and arrays and objects of these. */
 export function equal(found: unknown, expected: unknown, what = "it"): void {
-  const [is, ought] = [show(found), show(expected)];
+  const is = show(found);
+  const ought = show(expected);
   if (is !== ought) throw new ComplianceError(`${what}: expected ${ought}, got ${is}`);
 }
 

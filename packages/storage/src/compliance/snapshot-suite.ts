@@ -100,7 +100,8 @@ export const snapshotCompliance: readonly ComplianceCase<Store>[] = [
   }),
 
   onPlace("after a crash during a commit, either the old or the new snapshot is complete", async (place) => {
-    const [old, next] = [sampleBytes(1000, 1), sampleBytes(100_000, 2)];
+    const old = sampleBytes(1000, 1);
+    const next = sampleBytes(100_000, 2);
     const store = place.open();
     await save(store, 1, old);
     const writer = store.begin(2);

@@ -123,7 +123,10 @@ function latest(
   let highest = -1;
   for (const file of files) {
     const number = numberOf(basename(file.path)) ?? -1;
-    if (number > highest) [found, highest] = [file, number];
+    if (number > highest) {
+      found = file;
+      highest = number;
+    }
   }
   return found;
 }

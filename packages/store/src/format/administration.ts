@@ -70,7 +70,9 @@ export function writeStatus(reply: ByteWriter, status: StoreStatus): void {
 /** @throws DecodeError */
 export function readStatus(reply: ByteReader): StoreStatus {
   expectReply(reply, "status");
-  const [isCurrent, isFull, hasImport] = [reply.flag("is current"), reply.flag("is full"), reply.flag("has an import")];
+  const isCurrent = reply.flag("is current");
+  const isFull = reply.flag("is full");
+  const hasImport = reply.flag("has an import");
   return {
     isCurrent,
     isFull,
@@ -121,7 +123,8 @@ export function encodeAccounts(query: ByteWriter, after: number | undefined): vo
 /** The bytes are left out if the version is not above `after`. @throws StoreError, DecodeError */
 export function readAccounts(reply: ByteReader): StoredAccounts & { readonly revision: number } {
   expectReply(reply, "accounts");
-  const [revision, version] = [reply.integer("revision"), reply.integer("version")];
+  const revision = reply.integer("revision");
+  const version = reply.integer("version");
   return { revision, version, bytes: new Uint8Array(reply.bytes("accounts")) };
 }
 
@@ -169,7 +172,8 @@ export function encodeImport(command: ByteWriter, { source, through, changes }: 
 
 /** Reads the command after its kind. @throws DecodeError */
 export function readImport(command: ByteReader): ImportBatch {
-  const [source, through] = [command.text("source"), command.integer("through")];
+  const source = command.text("source");
+  const through = command.integer("through");
   const changes: KeyChange[] = [];
   for (let left = command.u32("count of changes"); left > 0; left--) {
     changes.push({ kind: command.flag("deleted") ? "delete" : "put", record: readRecord(command) });

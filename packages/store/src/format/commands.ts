@@ -93,7 +93,8 @@ export function readStoreRevision(reply: ByteReader): number {
 /** @throws StoreError, DecodeError */
 export function readLease(reply: ByteReader): LeaseRecord {
   expectReply(reply, "lease");
-  const [id, ttlSeconds] = [readNumber(reply, "lease"), reply.integer("seconds to live")];
+  const id = readNumber(reply, "lease");
+  const ttlSeconds = reply.integer("seconds to live");
   const remainingSeconds = reply.integer("milliseconds left") / 1000;
   const keys: LeaseRecord["keys"][number][] = [];
   for (let left = reply.u32("count of keys"); left > 0; left--) keys.push(new Uint8Array(reply.bytes("key")));

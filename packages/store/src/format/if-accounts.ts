@@ -26,7 +26,8 @@ export function encodeIfAccounts(call: ByteWriter, version: number, encode: (cal
 
 /** Reads the condition after its kind, and the kind of the call behind it. @throws DecodeError */
 export function readIfAccounts(call: ByteReader): { readonly version: number; readonly kind: number } {
-  const [version, kind] = [call.integer("version of the accounts"), call.u8("kind")];
+  const version = call.integer("version of the accounts");
+  const kind = call.u8("kind");
   if (!guardedKinds.has(kind)) throw new DecodeError("kind", call.offset - 1, `a call for keys or leases, got ${kind}`);
   return { version, kind };
 }

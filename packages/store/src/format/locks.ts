@@ -100,7 +100,9 @@ export function writeLockReply(reply: ByteWriter, { clock, token, hasNews, front
 /** @throws StoreError, DecodeError */
 export function readLockReply(reply: ByteReader): LockReply {
   expectReply(reply, "lock");
-  const [clock, token, hasNews] = [reply.integer("clock"), reply.integer("token"), reply.flag("has news")];
+  const clock = reply.integer("clock");
+  const token = reply.integer("token");
+  const hasNews = reply.flag("has news");
   return { clock, token, hasNews, front: reply.flag("has a place") ? readPlace(reply) : undefined };
 }
 
@@ -149,12 +151,15 @@ export function writePlace(writer: ByteWriter, { id, token, renewal, size, ttlMs
 }
 
 export function readPlace(reader: FieldReader): Place {
-  const [id, token, renewal] = [reader.integer("place"), reader.integer("token"), reader.integer("renewal")];
+  const id = reader.integer("place");
+  const token = reader.integer("token");
+  const renewal = reader.integer("renewal");
   return { ...readTerms(reader, id), token, renewal };
 }
 
 export function readTerms(reader: FieldReader, id: number): PlaceTerms {
-  const [size, ttlMs] = [reader.integer("size"), reader.integer("milliseconds to live")];
+  const size = reader.integer("size");
+  const ttlMs = reader.integer("milliseconds to live");
   return { id, size, ttlMs, holder: reader.u32("has a holder") === 0 ? undefined : utf8Text(reader.text("holder")) };
 }
 

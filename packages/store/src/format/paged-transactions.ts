@@ -73,6 +73,8 @@ function readOne(reply: ByteReader): PagedReply["replies"][number] {
   if (kind !== leftOutReply && kind !== operationReply.transaction) return readOperationReply(reply);
   reply.skip(1, "reply to an operation");
   if (kind === operationReply.transaction) return { kind: "transaction", ...readBody(reply) };
-  const [revision, changes, deleted] = [reply.integer("revision"), reply.u32("changes"), reply.integer("deleted")];
+  const revision = reply.integer("revision");
+  const changes = reply.u32("changes");
+  const deleted = reply.integer("deleted");
   return { kind: "leftOut", revision, changes, deleted };
 }

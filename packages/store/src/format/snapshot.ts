@@ -150,7 +150,8 @@ function readSettings(reader: PartsReader, contents: Contents): void {
     bytes: new Uint8Array(reader.bytes("accounts")),
   };
   if (reader.integer("has an import") === 0) return;
-  const [source, offset] = [reader.text("source"), reader.integer("offset")];
+  const source = reader.text("source");
+  const offset = reader.integer("offset");
   contents.imported = { source, offset, through: reader.integer("through"), revision: reader.integer("revision") };
 }
 
@@ -242,7 +243,9 @@ function readContents(reader: PartsReader, state: KeyValueState): Contents {
   const version = reader.u32("version of the revisions");
   if (version !== 1 && version !== 2 && version !== 3)
     throw reader.error("version of the revisions", `1 to 3, got ${version}`);
-  const [first, current, compacted] = [reader.integer("first"), reader.integer("current"), reader.integer("compacted")];
+  const first = reader.integer("first");
+  const current = reader.integer("current");
+  const compacted = reader.integer("compacted");
   const revisions = new Revisions(state, first, current, compacted);
   const contents = newContents(revisions, version);
   revisions.keep({
@@ -258,7 +261,8 @@ function readContents(reader: PartsReader, state: KeyValueState): Contents {
     revisions.locks.read(reader);
   }
   for (let left = reader.u32("count of leases"); left > 0; left--) {
-    const [low, high] = [reader.u32("lease"), reader.u32("lease")];
+    const low = reader.u32("lease");
+    const high = reader.u32("lease");
     leases.add(numberOf(low, high), reader.integer("seconds to live"), reader.integer("renewal"));
   }
   new VersionsReader(reader, revisions, reader.u32("count of changes")).read();
@@ -306,7 +310,8 @@ class VersionsReader {
   #readChange(change: number): void {
     const reader = this.#reader;
     const revision = reader.integer("revision");
-    const [isDeletion, isThere] = [reader.u32("deleted the key") === 1, reader.u32("was there before") === 1];
+    const isDeletion = reader.u32("deleted the key") === 1;
+    const isThere = reader.u32("was there before") === 1;
     const written = { isDeletion, entry: this.#written.entryOf(change) };
     this.#revisions.log.addRead(revision, written, isThere ? this.#readBefore(change) : undefined);
   }
@@ -322,7 +327,8 @@ class VersionsReader {
    * it.
    */
   #readVersion(keyBytes: number, changes: number): Stamp {
-    const [reader, stamp] = [this.#reader, this.#stamp];
+    const reader = this.#reader;
+    const stamp = this.#stamp;
     readEntry(reader, keyBytes, this.#entry);
     stamp.created = reader.integer("created");
     stamp.modified = reader.integer("modified");

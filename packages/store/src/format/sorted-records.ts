@@ -52,7 +52,8 @@ export class SortedRecords {
       sizeBytes += viewed.bytes.length;
       if (sizeBytes < pageBytes) continue;
       yield join(page);
-      [page, sizeBytes] = [[], 0];
+      page = [];
+      sizeBytes = 0;
     }
     if (page.length > 0) yield join(page);
   }

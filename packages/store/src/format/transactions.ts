@@ -143,7 +143,8 @@ function readOperation(reader: ByteReader, depth: number, taken: Taken): Operati
       const key = reader.bytes("key");
       const value = reader.bytes("value");
       const flag = reader.u8("flags");
-      const [number, hasTtl] = [readNumber(reader, "lease"), (flag & putFlag.hasTtl) !== 0];
+      const number = readNumber(reader, "lease");
+      const hasTtl = (flag & putFlag.hasTtl) !== 0;
       return {
         kind: "put",
         key,

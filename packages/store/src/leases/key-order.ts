@@ -17,7 +17,8 @@ export function* inKeyOrder(state: KeyValueState, entries: EntrySet, after?: Uin
   const later = [...entries].filter((entry) => !after || stored.compareKey(entry, after, 0, after.length) > 0);
   const [any] = later;
   if (any === undefined) return undefined;
-  let [first, last] = [stored.key(any), stored.key(any)];
+  let first = stored.key(any);
+  let last = stored.key(any);
   for (const entry of later) {
     if (stored.compareKey(entry, last, 0, last.length) > 0) last = stored.key(entry);
     else if (stored.compareKey(entry, first, 0, first.length) < 0) first = stored.key(entry);

@@ -83,14 +83,16 @@ export class LeaseCalls {
 
   /** Ends a lease unless it was renewed since this was proposed. */
   expire(command: ByteReader): void {
-    const [id, renewal] = [readNumber(command, "lease"), command.integer("renewal")];
+    const id = readNumber(command, "lease");
+    const renewal = command.integer("renewal");
     command.end("expire");
     const lease = this.#revisions.leases.get(id);
     if (lease?.renewal === renewal) this.#end(lease);
   }
 
   describe(query: ByteReader, reply: ByteWriter, recent: Recent, nowMs: number): void {
-    const [id, withKeys] = [readNumber(query, "lease"), query.flag("with keys")];
+    const id = readNumber(query, "lease");
+    const withKeys = query.flag("with keys");
     query.end("lease");
     const deadline = this.#deadline(id, nowMs);
     if (deadline !== undefined) return this.#write(deadline, withKeys, reply, deadline.ageMs);
@@ -101,7 +103,8 @@ export class LeaseCalls {
 
   /** Answers with the next keys of a lease that has too many for one answer. */
   pageKeys(query: ByteReader, reply: ByteWriter, nowMs: number): void {
-    const [id, after] = [readNumber(query, "lease"), query.flag("behind a key") ? query.bytes("key") : undefined];
+    const id = readNumber(query, "lease");
+    const after = query.flag("behind a key") ? query.bytes("key") : undefined;
     query.end("keys of a lease");
     const { state } = this.#revisions;
     const later = inKeyOrder(state, (this.#deadline(id, nowMs) ?? this.#lease(id)).entries, after);

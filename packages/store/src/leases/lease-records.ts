@@ -90,7 +90,8 @@ export class LeaseRecords {
 
   /** Joins a block with the next one. */
   #joinIfSmall(index: number): void {
-    const [block, next] = [this.#blocks[index], this.#blocks[index + 1]];
+    const block = this.#blocks[index];
+    const next = this.#blocks[index + 1];
     if (block === undefined || next === undefined || block.usedBytes + next.usedBytes > this.#blockBytes / 2) return;
     moveRecords(next, 0, block);
     this.#blocks.splice(index + 1, 1);
@@ -116,7 +117,8 @@ function moveRecords(from: Block, start: number, to: Block): void {
 
 /** A binary search. The indexes that match must come before all others. */
 function countLeading(length: number, matches: (index: number) => boolean): number {
-  let [low, high] = [0, length];
+  let low = 0;
+  let high = length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (matches(middle)) low = middle + 1;

@@ -26,7 +26,8 @@ export class LockCalls {
   }
 
   apply(kind: number, command: ByteReader, reply: ByteWriter, slot = 0): void {
-    const [name, id] = [command.text("name"), command.integer("place")];
+    const name = command.text("name");
+    const id = command.integer("place");
     const token = this.#run(kind, name, id, command);
     if (this.#called.slot !== slot) this.#called = { slot, names: new Set() };
     this.#called.names.add(name);
@@ -35,8 +36,11 @@ export class LockCalls {
   }
 
   look(query: ByteReader, reply: ByteWriter, recent: Recent): void {
-    const [name, id] = [query.text("name"), query.integer("place")];
-    const [seen, renewal, mayWait] = [query.integer("clock"), query.integer("renewal"), query.flag("may wait")];
+    const name = query.text("name");
+    const id = query.integer("place");
+    const seen = query.integer("clock");
+    const renewal = query.integer("renewal");
+    const mayWait = query.flag("may wait");
     query.end("lock");
     const { clock, queues } = this.#locks;
     const queue = queues.get(name);
@@ -85,7 +89,9 @@ export class LockCalls {
     let ended = place === undefined ? [] : [place];
     if (kind === commandKind.breakLock) ended = [...(queue?.holders.values() ?? [])];
     else if (kind === commandKind.expireLock) {
-      const [renewal, clock, ageMs] = [command.integer("renewal"), command.integer("clock"), command.integer("age")];
+      const renewal = command.integer("renewal");
+      const clock = command.integer("clock");
+      const ageMs = command.integer("age");
       const others = place?.renewal === renewal && ageMs > 0 ? (queue?.places ?? []) : [];
       const silent = others.filter((each) => each.renewal <= clock && clockMargin * each.ttlMs <= ageMs);
       ended = place?.renewal === renewal ? [...new Set([place, ...silent])] : [];

@@ -189,7 +189,8 @@ export class SortedKeys {
   }
 
   #newBlock(index: number, first: Uint8Array): Block {
-    const [numbers, heads] = [new Int32Array(mostKeys), new Uint32Array(mostKeys)];
+    const numbers = new Int32Array(mostKeys);
+    const heads = new Uint32Array(mostKeys);
     const block = { first, shared: first.length, size: 0, numbers, heads };
     this.#blocks.splice(index, 0, block);
     return block;

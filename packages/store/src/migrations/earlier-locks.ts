@@ -30,7 +30,8 @@ export function takeEarlierHolders(revisions: Revisions, name: string): readonly
     if (digits === undefined) return [];
     revisions.readStamp(state.entries.place(entry), stamp);
     const leaseMs = 1000 * Math.min(leases.get(numberOf(stamp.leaseLow, stamp.leaseHigh))?.ttlSeconds ?? 0, 86_400);
-    const [token, ttlMs] = [Math.max(1, Number(digits)), ms === undefined ? leaseMs : Number(ms)];
+    const token = Math.max(1, Number(digits));
+    const ttlMs = ms === undefined ? leaseMs : Number(ms);
     return [{ entry, id: token, token, size: 1, ttlMs, holder: holder && utf8Text(holder) }];
   });
   revisions.deleteAll(holders.map(({ entry }) => entry));

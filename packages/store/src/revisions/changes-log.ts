@@ -224,7 +224,8 @@ export class ChangesLog {
 
   /** The first change in memory after a revision. */
   after(revision: number): number {
-    let [low, high] = [this.#oldest, this.#next];
+    let low = this.#oldest;
+    let high = this.#next;
     // Watches that keep up ask for the last few changes.
     if (high - low > lastChanges && this.revision(high - lastChanges) <= revision) low = high - lastChanges;
     while (low < high) {

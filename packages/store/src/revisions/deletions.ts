@@ -72,7 +72,8 @@ export class Deletions {
   }
 
   #countBelow(sorted: Uint32Array, key: Uint8Array): number {
-    let [low, high] = [0, sorted.length];
+    let low = 0;
+    let high = sorted.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#versions.compareKey(sorted[middle] ?? 0, key, 0, key.length) < 0) low = middle + 1;

@@ -64,7 +64,8 @@ export class RangeVersions {
   /** Undefined as soon as the first keys have more than their share of `maxVersions`. */
   #countByVersions(maxVersions: number): number | undefined {
     if (this.keyCount >= maxVersions) return undefined;
-    let [count, keys] = [0, 0];
+    let count = 0;
+    let keys = 0;
     for (const places of [this.#present(), ...this.#deleted]) {
       for (const place of places) {
         if (this.#passed > (maxVersions * keys) / this.keyCount) return undefined;

@@ -74,7 +74,9 @@ export class Ranges {
     const countAt = reply.length;
     reply.u32(0);
     if (countOnly === true) return false;
-    let [seen, written, endsEarly] = [0, 0, false];
+    let seen = 0;
+    let written = 0;
+    let endsEarly = false;
     for (const place of inOrder(request, range, this.#revisions)) {
       seen += 1;
       if (seen <= skip) continue;

@@ -80,7 +80,8 @@ function hasConflict({ puts, deletes }: Writes): boolean {
   /** For each put, the next one of another operation. */
   const others = Array.from<Put | undefined>({ length: puts.length });
   for (let at = puts.length - 2; at >= 0; at--) {
-    const [put, next] = [puts[at], puts[at + 1]];
+    const put = puts[at];
+    const next = puts[at + 1];
     others[at] = next?.position === put?.position ? others[at + 1] : next;
     if (others[at]?.key === put?.key) return true;
   }
@@ -93,7 +94,8 @@ function hasConflict({ puts, deletes }: Writes): boolean {
 
 /** The index of the first put whose key is not below this one, by binary search. */
 function firstFrom(puts: readonly Put[], key: string): number {
-  let [low, high] = [0, puts.length];
+  let low = 0;
+  let high = puts.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if ((puts[middle]?.key ?? key) < key) low = middle + 1;

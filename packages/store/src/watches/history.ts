@@ -121,7 +121,8 @@ export function writeHistory(
   reply.u8(replyKind.history);
   const countAt = reply.length;
   reply.u32(0);
-  let [count, examined] = [0, 0];
+  let count = 0;
+  let examined = 0;
   const start = log.after(from.slot - 1) + from.index;
   const { changes, next: end } = byKey.pageSince(byteString(sharedStart(range)), start, isInRange);
   let next = end;
@@ -162,7 +163,9 @@ function writeChange(
   reply: ByteWriter,
 ): void {
   const { log, state } = revisions;
-  const [written, before, revision] = [log.written(change), log.before(change), log.revision(change)];
+  const written = log.written(change);
+  const before = log.before(change);
+  const revision = log.revision(change);
   reply.integer(revision);
   reply.u8(written === none ? 1 : 0);
   if (written !== none) ranges.writeRecord(written, reply);

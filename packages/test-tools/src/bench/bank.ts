@@ -17,7 +17,8 @@ export const bank = defineMachine(import.meta, {
         accounts.set(id, { owner: `owner ${id}`, cents: 1_000_000, transfers: 0 });
     },
     transfer(accounts, { from, to, cents }: { from: number; to: number; cents: number }) {
-      const [payer, payee] = [accounts.get(from), accounts.get(to)];
+      const payer = accounts.get(from);
+      const payee = accounts.get(to);
       if (payer === undefined || payee === undefined) throw new RangeError("there is no such account");
       if (payer.cents < cents) return false;
       payer.cents -= cents;

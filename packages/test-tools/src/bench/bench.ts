@@ -89,7 +89,8 @@ export const bench = Effect.fnUntraced(function* (
     yield* attempt(() => bare.round(settings.seconds / rounds, () => floor));
   }
   const commands = Math.max(1, load.answered - commandsBefore);
-  const [measured, floorMeasured] = [own.report(), bare.report()];
+  const measured = own.report();
+  const floorMeasured = bare.report();
   return {
     protocol,
     nodes,

@@ -140,7 +140,8 @@ function plan({ nodes, placement, folder }: FloorOptions, request: MessagePort, 
   const outputs: FloorLink[] = [];
   const stages = new Map<Address, FloorStage>([[leader, { kind: "proposer", input: request, outputs }]]);
   for (const node of numbers) {
-    const [acceptor, learner] = [addressOf("acceptor", node), addressOf("learner", node)];
+    const acceptor = addressOf("acceptor", node);
+    const learner = addressOf("learner", node);
     const [toAcceptor, input] = link(leader, acceptor);
     const [output, fromAcceptor] = link(acceptor, learner);
     outputs.push(toAcceptor);

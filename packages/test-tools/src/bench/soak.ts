@@ -75,7 +75,8 @@ export const soak = Effect.fnUntraced(function* (
       return Math.round(performance.now() - restartedAt);
     }),
   );
-  const [first, last] = [samples.at(0), samples.at(-1)];
+  const first = samples.at(0);
+  const last = samples.at(-1);
   return {
     protocol,
     nodes,

@@ -77,7 +77,8 @@ export const seeds = Flag.String("seeds").pipe(
 function seedsNamed(text: string): SeedRange | undefined {
   const [, from = "", through = from] = /^(\d{1,16})(?:\.\.(\d{1,16}))?$/.exec(text) ?? [];
   if (from === "") return undefined;
-  const [first, last] = [Number(from), Number(through)];
+  const first = Number(from);
+  const last = Number(through);
   return first <= last && Number.isSafeInteger(last) ? { first, last } : undefined;
 }
 

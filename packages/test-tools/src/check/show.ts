@@ -96,7 +96,8 @@ export function showCounts(title: string, each: Readonly<Record<string, number>>
 /** Formats rows of a name, a number and a remark, with aligned columns. */
 export function table(rows: readonly (readonly string[])[]): readonly string[] {
   const width = (column: number): number => Math.max(...rows.map((row) => (row[column] ?? "").length));
-  const [names, numbers] = [width(0), width(1)];
+  const names = width(0);
+  const numbers = width(1);
   return rows.map(([name = "", number = "", remark = ""]) =>
     `${name.padEnd(names)}  ${number.padStart(numbers)}  ${remark}`.trimEnd(),
   );

@@ -95,7 +95,8 @@ function shortestOf(
 ): readonly StepsReport[] {
   return found
     .flatMap((result, index) => {
-      const [violation, begins] = [result?.violation, cases[index]?.name];
+      const violation = result?.violation;
+      const begins = cases[index]?.name;
       if (violation === undefined || begins === undefined) return [];
       const way = { ...explored, begins, steps: violation.steps };
       return [{ rule: violation.rule, explored: way, replay: replayCommand(way), play: playCommand(way) }];

@@ -97,7 +97,8 @@ export class Positions {
    */
   isWithin(position: number, other: number): boolean {
     if (this.#states[position] !== this.#states[other]) return false;
-    const [sent, otherSent] = [this.sentBy(position), this.sentBy(other)];
+    const sent = this.sentBy(position);
+    const otherSent = this.sentBy(other);
     return (
       this.#messages.isWithin(sent, otherSent) && this.#messages.votesIn(sent) === this.#messages.votesIn(otherSent)
     );
@@ -188,7 +189,8 @@ export class Positions {
    * If steps do not count, it is 0 or `far`.
    */
   quietDistance(position: number, inbox: number, other: number): number {
-    const [sent, otherSent] = [this.sentBy(position), this.sentBy(other)];
+    const sent = this.sentBy(position);
+    const otherSent = this.sentBy(other);
     if (!this.#messages.isWithin(otherSent, sent)) return far;
     if (this.#messages.votesIn(otherSent) !== this.#messages.votesIn(sent)) return far;
     let list = this.#quietLists.get(position, inbox);

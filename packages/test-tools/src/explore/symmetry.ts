@@ -64,7 +64,8 @@ export class Symmetry {
   #rename(exchange: Exchange, role: number, position: number): number {
     let renamed = exchange.positions.get(role, position);
     if (renamed === unknown) {
-      const [from, to] = [this.#roles[role], this.#roles[exchange.places[role] ?? role]];
+      const from = this.#roles[role];
+      const to = this.#roles[exchange.places[role] ?? role];
       if (from === undefined || to === undefined) throw new RangeError(`there is no role ${role}`);
       const renameMessage = (message: number): number => this.#messages.renamed(message, exchange.names);
       renamed = to.numberOf(

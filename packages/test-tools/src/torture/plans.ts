@@ -41,7 +41,8 @@ export function configured(
 
 export function planPeers(dir: string, addresses: readonly NodeAddress[]): Effect.Effect<Plan, ProgramError> {
   return attempt(async () => {
-    const [secret, secretFile] = [randomUUID(), join(dir, "secret")];
+    const secret = randomUUID();
+    const secretFile = join(dir, "secret");
     const endpoints = addresses.map(({ host }) => (host.includes(":") ? host : `${host}:4400`));
     const tenants = addresses.map(({ flags, etcd }, index) => {
       const folder = join(dir, `peer${index + 1}`);

@@ -50,7 +50,8 @@ export const openWorld = Effect.fnUntraced(function* (
       (machine) => Effect.promise(() => machine.stop()),
     ),
   );
-  const [spare, machines] = [all.at(-1), all.slice(0, -1)];
+  const spare = all.at(-1);
+  const machines = all.slice(0, -1);
   if (spare === undefined) return yield* Effect.die(new RangeError("no machines"));
   const moveIn = async (machine: Machine, tenant: MachineNode): Promise<void> => {
     if (network.isAlone) {

@@ -4,7 +4,8 @@ import { once, type EventEmitter } from "node:events";
 import { createServer } from "node:net";
 
 const address = "127.0.0.1";
-const [firstPort, pairs] = [10_000, 11_000];
+const firstPort = 10_000;
+const pairs = 11_000;
 const maxReservations = 100;
 
 /** A process takes consecutive ports, so that it repeats none. */

@@ -10,7 +10,8 @@ export function endpointOfNode(node: number): Endpoint {
 }
 
 export function networkEndpointOf(address: Address): Endpoint {
-  const [number, home] = [nodeOf(address), homeOf(address)];
+  const number = nodeOf(address);
+  const home = homeOf(address);
   return roleOf(address) === "client" && home === 0
     ? addressOf("client", number - (number % clientsOfProcess))
     : endpointOfNode(home);

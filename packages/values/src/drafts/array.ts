@@ -48,8 +48,10 @@ export class ArrayDraft extends Draft<readonly unknown[]> implements ProxyHandle
       while (added.length < at - this.#end) added.push(this.#missing);
       if (key === "length") added.length = at - this.#end;
       else added[at - this.#end] = value;
-    } else if (key === "length") [this.#end, this.#added] = [at, undefined];
-    else (this.#replaced ??= new Map()).set(at, value);
+    } else if (key === "length") {
+      this.#end = at;
+      this.#added = undefined;
+    } else (this.#replaced ??= new Map()).set(at, value);
     return true;
   }
 

@@ -52,7 +52,8 @@ export abstract class EntriesDraft<Original extends object> extends Draft<Origin
 
   get size(): number {
     this.drafts.observations?.contents(this.original);
-    const [overlay, originalSize] = [this.#overlay, this.originalSize];
+    const overlay = this.#overlay;
+    const originalSize = this.originalSize;
     if (overlay === undefined) return originalSize;
     return (overlay.isCleared ? 0 : originalSize - (overlay.removed?.size ?? 0)) + (overlay.added?.size ?? 0);
   }

@@ -19,7 +19,8 @@ export class BytesDraft extends Draft<Uint8Array> {
   write(edits: Edits): void {
     const { view, original } = this;
     if (this.drafts.isExact) requireNothingLost(view, "bytes");
-    let [start, end] = [0, view.length];
+    let start = 0;
+    let end = view.length;
     while (start < end && view[start] === original[start]) start += 1;
     while (start < end && view[end - 1] === original[end - 1]) end -= 1;
     if (start === end) return;

@@ -16,7 +16,8 @@ interface JsonCodec<Value> {
 function codecOf<Value>(schema: Schema.Top): JsonCodec<Value> {
   // The types of WorkflowEngine make its callers provide the services of their schemas.
   const json = Schema.toCodecJson(schema) as unknown as Schema.Codec<Value, unknown>;
-  const [encode, decode] = [Schema.encodeEffect(json), Schema.decodeEffect(json)];
+  const encode = Schema.encodeEffect(json);
+  const decode = Schema.decodeEffect(json);
   return {
     encode: (value) => Effect.orDie(encode(value)),
     decode: (stored) => Effect.orDie(decode(stored)),

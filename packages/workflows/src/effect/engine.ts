@@ -159,7 +159,8 @@ function engineOf(
       else if (!pass.history.deferreds.has(name)) yield* pass.record(eventOf(yield* early.first(completion)));
     }),
     scheduleClock: Effect.fnUntraced(function* (_, { clock: { deferred, duration } }) {
-      const [pass, { name }] = [yield* requirePass, deferred];
+      const pass = yield* requirePass;
+      const { name } = deferred;
       if (pass.history.clocks.has(name) || !Duration.isFinite(duration)) return;
       const exit = yield* deferredExit.encode(Exit.succeed(null));
       yield* pass.record({ type: "clock", name, durationMs: Duration.toMillis(duration), exit });

@@ -217,13 +217,15 @@ export class Pass {
 
   /** An interrupt takes effect where the body would wait, because it has then registered all its compensations. */
   #interruptIfAsked(exit: AnyExit): Effect.Effect<void> {
-    const [{ instance }, { interrupt }] = [this, this.history];
+    const { instance } = this;
+    const { interrupt } = this.history;
     const waitsForResume =
       Exit.isFailure(exit) && Context.get(instance.workflow.annotations, Workflow.SuspendOnFailure);
     const isDue =
       interrupt === "interruptUnsafe" || (interrupt === "interrupt" && (instance.suspended || waitsForResume));
     if (!isDue || this.#isStopped) return Effect.void;
-    [instance.interrupted, instance.suspended] = [true, false];
+    instance.interrupted = true;
+    instance.suspended = false;
     return Effect.interrupt;
   }
 

@@ -48,11 +48,14 @@ export function read(all: Workflows, { workflow, id, from }: RunName & { readonl
   requireWhole("from", from, 0);
   const run = all.get(workflow)?.runs.get(id);
   if (run === undefined) return undefined;
-  const [journal, open, steps] = [[] as string[], [] as OpenStep[], Object.entries(run.open ?? {})];
+  const journal = [] as string[];
+  const open = [] as OpenStep[];
+  const steps = Object.entries(run.open ?? {});
   const end = run.journal.length + steps.length;
   let position = from;
   for (let sizeBytes = 0; position < end && sizeBytes < workflowLimits.pageBytes; position++) {
-    const [entry, step] = [run.journal[position], steps[position - run.journal.length]];
+    const entry = run.journal[position];
+    const step = steps[position - run.journal.length];
     if (entry !== undefined) journal.push(entry);
     else if (step !== undefined) open.push(shown(run, ...step));
     sizeBytes += sizeOfStep(step?.[0] ?? "", entry);

@@ -79,7 +79,8 @@ function remove(all: Workflows, name: RunName, context: WorkflowContext): boolea
 
 /** The job of a run has become a dead letter. A paused run would be tried again, and end further instances, so it fails. */
 function bury(all: Workflows, job: Readonly<Record<"queue" | "id" | "data", string>>, context: WorkflowContext): void {
-  const [workflow, id] = [job.queue.slice(runQueueOf("").length), String(Object(decodeData(job.data))[0])];
+  const workflow = job.queue.slice(runQueueOf("").length);
+  const id = String(Object(decodeData(job.data))[0]);
   const life = Life.of(all, { workflow, id }, context);
   if (!context.machine(queues).remove({ queue: job.queue, id: job.id }) || life?.run.job !== job.id) return;
   // Its instance had stayed on for attempts under way.

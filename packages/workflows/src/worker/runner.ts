@@ -145,7 +145,8 @@ export class WorkflowRunner {
 
   /** Undefined if the run no longer needs this job. @param skipped the number of entries of the journal that it leaves out */
   *#load(job: TakenJob, id: string, skipped: number, lost: AbortSignal): Routine<LoadedRun | undefined> {
-    const [link, workflow] = [this.#link, this.#definition.name];
+    const link = this.#link;
+    const workflow = this.#definition.name;
     const loaded = yield* loadRun(function* (from): Routine<RunPage | undefined> {
       const query = { machine: workflows, name: "read", input: { workflow, id, from } } as const;
       return (yield* until(link, query, (page) => ({ page }), lost)).page;

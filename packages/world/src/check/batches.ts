@@ -22,7 +22,8 @@ export class ChosenBatches {
     const reader = new ByteReader(command);
     const kind = reader.u8("kind");
     if (kind !== journalKind.claim && kind !== journalKind.part) return undefined;
-    const [epoch, number] = [reader.integer("epoch"), reader.integer("number")];
+    const epoch = reader.integer("epoch");
+    const number = reader.integer("number");
     if (kind === journalKind.claim) return epoch === this.epoch ? this.#beginEpoch() : undefined;
     if (epoch !== this.epoch || number !== this.#parts + 1) return void this.#reached.count("batches-refused");
     this.#parts = number;
@@ -37,7 +38,8 @@ export class ChosenBatches {
 
   #beginEpoch(): undefined {
     if (this.epoch > 0) this.#reached.count("executors-replaced");
-    [this.epoch, this.#parts] = [this.epoch + 1, 0];
+    this.epoch = this.epoch + 1;
+    this.#parts = 0;
     this.#incomplete.clear();
   }
 }

@@ -47,7 +47,8 @@ export class ChangesChecker {
 
   hears({ revision, changes }: RevisionChanges): void {
     const expected = this.#take(revision);
-    const [wanted, told] = [expected.map(show), changes.map((change) => show({ revision, ...change }))];
+    const wanted = expected.map(show);
+    const told = changes.map((change) => show({ revision, ...change }));
     if (wanted.join() === told.join()) return;
     const what = told.length === 0 ? "nothing" : told.join(" and ");
     const must = wanted.length === 0 ? "nothing" : wanted.join(" and ");

@@ -23,8 +23,14 @@ export function readMembers(value: Value): Members {
   let at = markBytes + 1;
   const next = (): number => view.getUint32((at += 4) - 4, true);
   const list = (): number[] => Array.from({ length: next() }, next);
-  const [number, highest, members, auxiliaries, absent] = [next(), next(), list(), list(), hasAbsent ? list() : []];
-  const [phase1, phase2, weights] = [next(), next(), list()];
+  const number = next();
+  const highest = next();
+  const members = list();
+  const auxiliaries = list();
+  const absent = hasAbsent ? list() : [];
+  const phase1 = next();
+  const phase2 = next();
+  const weights = list();
   const quorums = { acceptors: members.length, phase1, phase2, ...(weights.length > 0 && { weights }) };
   return membersOf({ number, highest, members, auxiliaries, absent, quorums });
 }

@@ -54,11 +54,13 @@ export class ReplicasChecker {
       this.#answers.set(slot, { applied, node });
       return;
     }
-    const [ours, theirs] = [applied.answers, seen.applied.answers];
+    const ours = applied.answers;
+    const theirs = seen.applied.answers;
     if (ours.length === theirs.length && ours.every((each, index) => each === theirs[index])) return;
     const first = ours.findIndex((each, index) => each !== theirs[index]);
     const place = first === -1 ? ours.length : first;
-    const [answer, other] = [showAnswer(applied, place), showAnswer(seen.applied, place)];
+    const answer = showAnswer(applied, place);
+    const other = showAnswer(seen.applied, place);
     const command = `at slot ${slot} the state machines answer command ${place + 1} differently`;
     this.#report("replicas", `${command}: node ${node} with ${answer}, node ${seen.node} with ${other}; ${advice}`);
   }

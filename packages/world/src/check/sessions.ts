@@ -97,7 +97,8 @@ export class SessionModel {
   #executed(slot: number, request: ExecutedRequest): SlotEffect["executed"][number] {
     const { session: id, sequence, acknowledged, commands, replies } = request;
     const answers = replies.map((reply) => (reply === undefined ? refusedAnswer : crc32c(reply)));
-    const [run, session] = [{ slot, session: id, sequence, commands, answers }, this.#sessions.get(id)];
+    const run = { slot, session: id, sequence, commands, answers };
+    const session = this.#sessions.get(id);
     const before = session?.runs.get(sequence);
     if (this.#used.delete(id)) this.#used.add(id);
     if (session !== undefined) session.next = Math.max(session.next, acknowledged, sequence + 1);

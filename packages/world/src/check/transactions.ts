@@ -75,7 +75,8 @@ export class TransactionsChecker {
     const { decided } = known;
     known.decided ??= { committed, who };
     if (decided !== undefined && decided.committed !== committed) {
-      const [one, other] = [outcomeOf(decided.committed), outcomeOf(committed)];
+      const one = outcomeOf(decided.committed);
+      const other = outcomeOf(committed);
       this.#report("atomicity", `transaction ${transaction}: ${decided.who} ${one}, ${who} ${other}`);
     }
     if (committed) this.#mustBePrepared(who, transaction, known);

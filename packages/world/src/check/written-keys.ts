@@ -59,7 +59,8 @@ export class WrittenKeys {
     model.apply(command, chosenIn);
     // Without revisions, watches also report commands that have changed nothing.
     if (!("key" in command) || (this.hasRevisions && model.revision === before)) return;
-    const [name, slot] = [command.key, model.revision || chosenIn];
+    const name = command.key;
+    const slot = model.revision || chosenIn;
     const key = this.#keys.get(name) ?? { name, contents: [], lastSlot: slot };
     this.#keys.set(name, key);
     const value = model.get(name)?.value;

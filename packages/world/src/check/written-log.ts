@@ -44,7 +44,8 @@ export class WrittenLog {
     const bySlot = new Map(votes.map((vote) => [vote.slot, vote]));
     for (const slot of new Set([...this.#votes.keys(), ...bySlot.keys()])) {
       if (slot <= through) continue;
-      const [known, logged] = [bySlot.get(slot), this.#votes.get(slot)];
+      const known = bySlot.get(slot);
+      const logged = this.#votes.get(slot);
       if (known?.ballot !== logged?.ballot)
         return `${showVote(known)} in slot ${slot}, its log has ${showVote(logged)}`;
       if (known && logged && !sameValue(known.value, logged.value)) return `another value in slot ${slot} than its log`;

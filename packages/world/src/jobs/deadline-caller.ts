@@ -60,7 +60,8 @@ export class DeadlineCaller extends ProcessCaller {
     };
     // The second put replaces the deadline of the first, which may be earlier or later.
     if (randomness.chance(0.3)) yield* put(randomness.pick([50, 3_600_000]));
-    const [calledAt, ttlMs] = [now(), randomness.integer(1, 1500)];
+    const calledAt = now();
+    const ttlMs = randomness.integer(1, 1500);
     yield* put(ttlMs);
     const get = (): Routine<unknown> =>
       answerTo((...settle) => session.submitQuery((query) => encodeGet(query, key), readValue, ...settle, lasting));

@@ -105,7 +105,8 @@ export class Instance extends JobCaller {
 
   *#close(deadlineMs: number): Routine<void> {
     this.#isClosing = true;
-    const [worker, schedule] = [this.#worker, this.#schedule];
+    const worker = this.#worker;
+    const schedule = this.#schedule;
     if (worker && schedule) yield* both(worker.close(deadlineMs), schedule.close(deadlineMs));
     else if (worker) yield* worker.close(deadlineMs);
   }
@@ -119,7 +120,9 @@ export class Instance extends JobCaller {
     let running = 0;
     const visibilityTimeoutMs = this.#patience * randomness.integer(timeoutMs.least, timeoutMs.most);
     const link = this.link(() => {
-      const [reported, sentAt, wasCalm] = [unreported.length, now(), this.isFinishing];
+      const reported = unreported.length;
+      const sentAt = now();
+      const wasCalm = this.isFinishing;
       return () => {
         const isLate = now() - sentAt >= visibilityTimeoutMs / 3;
         if (isLate) queue.mayLose();

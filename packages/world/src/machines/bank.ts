@@ -29,7 +29,8 @@ interface Transfer {
 }
 
 const names = ["ann", "bob", "eve", "joe"];
-const [keptNotes, keptReceipts] = [5, 6];
+const keptNotes = 5;
+const keptReceipts = 6;
 
 export const audit = defineMachine(import.meta, {
   name: "audit",
@@ -47,10 +48,12 @@ export const audit = defineMachine(import.meta, {
 function commandsWith(fee: number) {
   return {
     transfer(state: Bank, { id, from, to, amount }: Transfer, { now, random, machine, queue }: CommandContext) {
-      const [payer, payee] = [accountOf(state, from), accountOf(state, to)];
+      const payer = accountOf(state, from);
+      const payee = accountOf(state, to);
       payer.balance -= amount + fee;
       payee.balance += amount + Math.floor(3 * random());
-      [state.lastPaid, state.changedAt] = [payee, now];
+      state.lastPaid = payee;
+      state.changedAt = now;
       let note: number | undefined;
       try {
         note = machine(audit).note(id);

@@ -6,7 +6,9 @@ import type { HostingParts } from "./hosting.ts";
 import { fullMachinesCast, machineCast } from "./machine-cast.ts";
 
 /** The probability of each kind, if nothing else was drawn or asked for that its clients would replace. */
-const [jobsChance, machinesChance, fullStoreChance] = [1 / 5, 1 / 8, 1 / 12];
+const jobsChance = 1 / 5;
+const machinesChance = 1 / 8;
+const fullStoreChance = 1 / 12;
 const fullMachinesChance = 1 / 12;
 
 const situations = {

@@ -101,7 +101,8 @@ export class Executions {
       this.#report("executors", `slot ${slot} completes a batch that is not the next one of the executor in charge`);
       return [];
     }
-    const [number, items] = [(taken.number = this.#slots.push(slot)), itemsOf([bytes])];
+    const number = (taken.number = this.#slots.push(slot));
+    const items = itemsOf([bytes]);
     const requests = requestsOf(taken, items);
     const calls = requests.flatMap(({ session, sequence, commands, replies }) =>
       commands.map((call, index) => {
@@ -123,7 +124,8 @@ export class Executions {
 
   /** A dispatcher sends a reply. */
   responds(node: number, client: number, reply: Uint8Array): void {
-    const [seen, reader] = [this.#answers.get(reply), new ReplyReader()];
+    const seen = this.#answers.get(reply);
+    const reader = new ReplyReader();
     const read = reader.read(reply);
     if (seen === undefined || read.kind !== "read") return;
     const { number } = seen;
@@ -169,7 +171,8 @@ export class Executions {
 function requestsOf({ turn, result }: TakenTurn, items: readonly Item[]): readonly ExecutedRequest[] {
   const replies = items.filter(({ kind }) => kind === "reply").map(({ body }) => readReply(body).reply);
   return turn.requests.slice(0, result.requests).flatMap((bytes, index) => {
-    const [[request], reader] = [readEntries(bytes), new ReplyReader()];
+    const [request] = readEntries(bytes);
+    const reader = new ReplyReader();
     reader.read(replies[index] ?? new Uint8Array(0));
     return request?.kind === "request" ? { ...request, replies: repliesOf(reader) } : [];
   });

@@ -14,7 +14,8 @@ const SimulatedDate = new Proxy(RealDate, {
 });
 
 export function withGlobals<Result>(globals: Globals, work: () => Result): Result {
-  const [before, Class] = [{ now: Date.now, random: Math.random }, Date];
+  const before = { now: Date.now, random: Math.random };
+  const Class = Date;
   const { stackTraceLimit } = Object(Error);
   set(globals, SimulatedDate);
   // The reply to a failed call has its stack, which depends on paths and on the version of Node.

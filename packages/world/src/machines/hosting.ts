@@ -198,7 +198,8 @@ class Nodes {
   ): Dispatcher {
     const { executions, codeOf, copy, abortOf, notify, dispatcher = (own) => new Dispatcher(own) } = this.#hosting;
     const { randomness, now } = this.#setting;
-    const [node, sizes] = [nodeOf(address), randomness.stream("batch-sizes")];
+    const node = nodeOf(address);
+    const sizes = randomness.stream("batch-sizes");
     const draw = (from: readonly number[]): number => (this.#isNarrow ? Math.max(...from) : sizes.pick(from));
     const known = this.#knownBy(node);
     const executor: SimulatedExecutor = new SimulatedExecutor({

@@ -66,7 +66,8 @@ export class Invariant implements Judge {
     const time = items.findLast(({ kind }) => kind === "time");
     if (state === undefined || time === undefined) return;
     const name = this.#state === undefined ? "initial" : "migrate";
-    [this.#state, this.#version] = [state, version];
+    this.#state = state;
+    this.#version = version;
     this.#check({ kind: name, name, input: undefined, now: readClock(time.body), version, slot });
   }
 
@@ -75,7 +76,8 @@ export class Invariant implements Judge {
     const time = items.findLast(({ kind }) => kind === "time");
     if (bytes === undefined || reply === undefined || time === undefined) return;
     const call = new ByteReader(bytes, 1);
-    const [{ name }, input] = [readCallName(call), readPlainData(call)];
+    const { name } = readCallName(call);
+    const input = readPlainData(call);
     const outcome = readOutcome(new ByteReader(reply), this.#options.machine.errors);
     if ("answer" in outcome && run.end !== undefined && "state" in run.end) this.#state = run.end.state;
     const now = run.call?.now ?? readClock(time.body);

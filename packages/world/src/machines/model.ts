@@ -49,7 +49,8 @@ export class Model implements Judge {
 
   chosen({ runs, calls }: ChosenBatch): void {
     for (const run of runs) {
-      const [now, draws] = [run.call?.now ?? this.#now, [...run.draws]];
+      const now = run.call?.now ?? this.#now;
+      const draws = [...run.draws];
       if (now < this.#now) this.#report("timers", `the time of commands goes back by ${this.#now - now} ms`);
       this.#now = now;
       const next = (): number => draws.shift() ?? NaN;
@@ -69,9 +70,12 @@ export class Model implements Judge {
 
   answered(state: number, { bytes, reply }: AnsweredCall): void {
     if (reply === undefined) return;
-    const [query, answer] = [new ByteReader(bytes, 1), new ByteReader(reply)];
+    const query = new ByteReader(bytes, 1);
+    const answer = new ByteReader(reply);
     query.integer("known answer");
-    const [call, id, machines] = [readCall(query), answer.integer("id"), this.#states[state] ?? new Map()];
+    const call = readCall(query);
+    const id = answer.integer("id");
+    const machines = this.#states[state] ?? new Map();
     if (call.name === readyQuery) return;
     const outcome = answer.remaining === 0 ? this.#known.get(id) : outcomeIn(answer);
     if (outcome !== undefined) this.#known.set(id, outcome);
@@ -142,7 +146,8 @@ export class Model implements Judge {
 
   /** A timer becomes a dead letter of the queues. */
   #bury(letter: { readonly machine: string; readonly id: string }, queues: string): void {
-    const [machine, id] = [letter.machine, Number(letter.id)];
+    const machine = letter.machine;
+    const id = Number(letter.id);
     if (this.#dueTimer(machine, id) === undefined) return;
     if (this.#failedTimer !== `${machine} ${id}` && !this.#aborts.has([stepKind.timer, crc32c(utf8(machine)), id]))
       this.#report("timers", `timer ${id} of ${machine} becomes a dead letter, but has not failed`);
@@ -184,7 +189,8 @@ export class Model implements Judge {
 }
 
 function readCall(reader: ByteReader): CallName & { readonly input: unknown; readonly shown: string } {
-  const [name, input] = [readCallName(reader), readPlainData(reader)];
+  const name = readCallName(reader);
+  const input = readPlainData(reader);
   return { ...name, input, shown: showCall(name.name, input) };
 }
 

@@ -17,14 +17,16 @@ export function showData(value: unknown): string {
  * if it finds none.
  */
 export function showDifference(path: string, one: unknown, other: unknown, depth = 0): string | undefined {
-  const [ours, theirs] = [partsOf(one), partsOf(other)];
+  const ours = partsOf(one);
+  const theirs = partsOf(other);
   if (ours !== undefined && theirs !== undefined && depth < maxDepth) {
     for (const step of new Set([...ours.keys(), ...theirs.keys()])) {
       const found = showDifference(`${path}${step}`, ours.get(step), theirs.get(step), depth + 1);
       if (found !== undefined) return found;
     }
   }
-  const [first, second] = [showData(one), showData(other)];
+  const first = showData(one);
+  const second = showData(other);
   return first === second ? undefined : `${path} is ${first}, and ${second} in the model`;
 }
 

@@ -71,7 +71,8 @@ export class SimulatedExecutor implements ExecutorLink {
   run(turn: Turn, done: (outcome: TurnResult | Abort) => void): void {
     const { randomness, wallClock, after, abortOf, took } = this.#options;
     const executor = (this.#executor ??= this.#newExecutor());
-    [this.#runs, this.#spentMs] = [[], 0];
+    this.#runs = [];
+    this.#spentMs = 0;
     const globals = { now: () => this.#drawn(Math.floor(wallClock())), random: this.#random };
     const result = withGlobals(globals, () => executor.turn(turn));
     // An executor has no effect but its result. So to drop both is the same as to end it at any point of the turn.
@@ -124,7 +125,8 @@ export class SimulatedExecutor implements ExecutorLink {
         const run = this.#open.at(-1) ?? { step: undefined, code, draws: [] };
         if (run.call !== undefined) return call();
         if (run.step === undefined) this.#runs.push(run);
-        [run.code, run.call] = [code, { name, input, now: context.now }];
+        run.code = code;
+        run.call = { name, input, now: context.now };
         return this.#ended(run, state, call);
       },
     ]);

@@ -67,7 +67,8 @@ export class Subscriber extends ProcessCaller {
     const states = statesOf(query, reply.source.subarray(reply.offset, reply.endOffset));
     const state = Math.min(...states.filter((each) => each >= this.#state));
     if (state === Infinity) report("watches", `the subscription of ${this.name} goes back behind batch ${this.#state}`);
-    [this.#state, this.#known] = [state, reply.integer("id")];
+    this.#state = state;
+    this.#known = reply.integer("id");
     if (reply.remaining === 0) return;
     const outcome = readOutcome(reply);
     this.answer = "answer" in outcome ? outcome.answer : outcome.error;

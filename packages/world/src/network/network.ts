@@ -179,7 +179,8 @@ export class Network {
   /** Whether a partition loses the frame or holds it back. */
   #isStopped(path: Path, frame: Uint8Array): boolean {
     const { from, to } = path;
-    const [one, other] = [this.#siteOf(from), this.#siteOf(to)];
+    const one = this.#siteOf(from);
+    const other = this.#siteOf(to);
     if (one === undefined || other === undefined || one === other) return false;
     for (const [fault, clogged] of this.#faults) {
       const clogs = fault.clogs?.(one, other) === true;

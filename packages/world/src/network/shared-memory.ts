@@ -28,7 +28,8 @@ export class SharedPath {
 
 /** The checksum of the frame as it would be with all its parts in it. Hosts without shared memory get the same one. */
 export function wholeChecksum(frame: Uint8Array, references: readonly Reference[]): number {
-  let [checksum, start] = [0, 0];
+  let checksum = 0;
+  let start = 0;
   for (const { at, bytes } of references) {
     checksum = crc32c(bytes, 0, bytes.length, crc32c(frame, start, at, checksum));
     start = at;

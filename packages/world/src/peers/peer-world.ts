@@ -185,7 +185,8 @@ export class PeerWorld {
 
   /** The nodes of two machines meet, if they can. A member that is behind learns the members, or that it was removed. */
   meet(one: number, other: number): void {
-    const [first, second] = [runningDisk(this.at(one)), runningDisk(this.at(other))];
+    const first = runningDisk(this.at(one));
+    const second = runningDisk(this.at(other));
     if (!first || first.cluster !== second?.cluster || first.node === second.node) return;
     if (!this.#surroundings.reaches(one, other)) return;
     if (first.condition !== second.condition)

@@ -16,7 +16,8 @@ import { TimedPeers } from "./timed-peers.ts";
 const name = "peers";
 const spareMachines = 3;
 /** After the last fault: how long peers may take to become the members, and how long they must then stay so. */
-const [progressSeconds, stableSeconds] = [120, 15];
+const progressSeconds = 120;
+const stableSeconds = 15;
 
 const situations = {
   "late-founders": "a founder starts its node after a restart, when others have already begun",
@@ -45,7 +46,8 @@ export function newPeersSimulation(replaced: Partial<PeerParts> = {}): Simulatio
 
 function runPeers(replaced: Partial<PeerParts>, options: RunOptions): Run {
   const { seed, only } = options;
-  const [plan, randomness] = [new Randomness(originalOf(seed)), new Randomness(seed)];
+  const plan = new Randomness(originalOf(seed));
+  const randomness = new Randomness(seed);
   const course = new Course();
   const { clock } = course;
   const count = options.nodes ?? plan.stream("nodes").pick([3, 3, 3, 5, 5, 1, 2, 4]);

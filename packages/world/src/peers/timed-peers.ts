@@ -20,7 +20,9 @@ export interface Disturbance {
 }
 
 /** The times of real peers: for an answer, the shortest pause, and the pause of a peer that has nothing to do. */
-const [answerTime, pauseTime, restTime] = [2000 * ms, 100 * ms, 10_000 * ms];
+const answerTime = 2000 * ms;
+const pauseTime = 100 * ms;
+const restTime = 10_000 * ms;
 const meetingTime = 200 * ms;
 
 export class TimedPeers {
@@ -98,7 +100,8 @@ export class TimedPeers {
 
   /** Undefined if the machine is down, and so refuses the connection. */
   #answer(machine: number, asker: number, isSettled: boolean): Answer | undefined {
-    const [life, answer] = [this.#lives.get(machine), this.world.answerOf(machine)];
+    const life = this.#lives.get(machine);
+    const answer = this.world.answerOf(machine);
     if (life === undefined || answer === undefined) return undefined;
     if (!isSettled) {
       life.isWoken = true;

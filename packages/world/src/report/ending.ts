@@ -100,7 +100,8 @@ export class Ending {
     const half = Math.floor(this.#most / 2);
     const about = this.#about.slice(this.#isStandstill ? this.#beforeLastLife(Math.floor(half / 2)) : 0);
     if (about.length <= this.#most) return { messages: about, left: [] };
-    const [head, tail] = [about.slice(0, half), about.slice(half - this.#most)];
+    const head = about.slice(0, half);
+    const tail = about.slice(half - this.#most);
     const at = tail[0]?.at ?? 0;
     return { messages: [...head, ...tail], left: [{ at, text: `${about.length - this.#most} messages are left out` }] };
   }

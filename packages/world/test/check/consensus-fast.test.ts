@@ -9,7 +9,8 @@ import { ConsensusChecker } from "../../src/check/consensus.ts";
 import { fastBallots } from "../../src/protocols/fast/fast.ts";
 import { newReports, value, type Reported } from "./reports.ts";
 
-const [a, b] = [value("a"), value("b")];
+const a = value("a");
+const b = value("b");
 /** Terms 1 and 2 of four proposers: fast ballots with either recovery, and the classic ballots after them. */
 const one = { fast: 5, recovery: 6, byAcceptors: 7, picked: 8, last: 9 };
 const two = 10;

@@ -7,7 +7,8 @@ import { AskedValues } from "../../src/check/asked.ts";
 import { ConsensusChecker } from "../../src/check/consensus.ts";
 import { newReports, value, type Reported } from "./reports.ts";
 
-const [a, b] = [value("a"), value("b")];
+const a = value("a");
+const b = value("b");
 
 class Stage {
   readonly reports: readonly Reported[];

@@ -6,7 +6,9 @@ import { expect, test } from "vitest";
 import { HistoriesChecker } from "../../src/check/histories.ts";
 import { Tally } from "../../src/base/tally.ts";
 
-const [a, b, c] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
+const a = Uint8Array.of(1);
+const b = Uint8Array.of(2);
+const c = Uint8Array.of(3);
 const checkpoint = new Uint8Array(0);
 const carried = (...commands: readonly Uint8Array[]) => commands.map((command) => ({ command }));
 const begin = (ballot: number, slot: number, ...history: readonly Uint8Array[]): generalized.Accept => ({

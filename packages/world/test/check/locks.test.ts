@@ -19,7 +19,8 @@ test("the checker finds two clients that consider themselves holders of one lock
 
 test("the checker finds a token that does not grow, and expects writes with a lower token to be refused", () => {
   const { wrong, checker, lock } = newLocks();
-  const [old, latest] = [lock(1, false), lock(2)];
+  const old = lock(1, false);
+  const latest = lock(2);
   checker.takes(old, "one");
   checker.takes(latest, "two");
   expect([checker.writes(latest, "two"), checker.writes(old, "one")]).toEqual([true, false]);

@@ -39,7 +39,9 @@ function newStore() {
 
 test("a watch must report each change once and in order", () => {
   const { store, run, watch, broken } = newStore();
-  const [whole, late, twice] = [watch(), watch(), watch()];
+  const whole = watch();
+  const late = watch();
+  const twice = watch();
   for (const value of ["1", "2"]) run((command) => encodePut(command, "a", value));
   const told = store.changes.map(({ revision, ...change }): { revision: number; changes: KeyChange[] } => ({
     revision,

@@ -11,7 +11,8 @@ const run = (options: DamageOptions): DamagedRun =>
 /** Each entry stops nodes from a time until another one, in seconds. */
 function stops(...entries: (readonly [nodes: number[], from: number, until: number])[]): Fault[] {
   return entries.map(([nodes, from, until], index) => {
-    const [at, end] = [Math.round(from * microsecondsPerSecond), Math.round(until * microsecondsPerSecond)];
+    const at = Math.round(from * microsecondsPerSecond);
+    const end = Math.round(until * microsecondsPerSecond);
     return { index, name: "node-kill", nodes, at, microseconds: end - at, amount: 0 };
   });
 }

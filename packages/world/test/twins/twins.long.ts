@@ -73,7 +73,8 @@ function run(world: AnyWorld, ticks: number): void {
 
 describe.each(protocols)("$name", ({ nodes, newWorld }) => {
   test("honest learners agree if one node is a twin, and continue when the twin is silent", () => {
-    let [slots, ballots] = [0, 0];
+    let slots = 0;
+    let ballots = 0;
     for (let seed = 1; seed <= 3; seed++) {
       const world = newWorld(seed, 1);
       run(world, 300);

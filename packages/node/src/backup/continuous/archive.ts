@@ -225,7 +225,8 @@ export class Archive {
     entries: readonly Entry[],
   ): AsyncGenerator<readonly [Entry, ArchivedFile | BadFile]> {
     const reading: Promise<PromiseSettledResult<ArchivedFile>[]>[] = [];
-    let [begun, ahead] = [0, 1];
+    let begun = 0;
+    let ahead = 1;
     for (const entry of entries) {
       for (const { name } of entries.slice(begun, begun + Math.max(0, ahead - reading.length))) {
         reading.push(Promise.allSettled([this.read(name)]));

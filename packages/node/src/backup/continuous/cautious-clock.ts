@@ -2,7 +2,8 @@
 import { performance } from "node:perf_hooks";
 
 /** A step forward of more than `maxStepMs` counts only after it has lasted for `doubtMs`. */
-const [maxStepMs, doubtMs] = [3_600_000, 6 * 3_600_000];
+const maxStepMs = 3_600_000;
+const doubtMs = 6 * 3_600_000;
 
 export class CautiousClock {
   /** The trusted difference between the wall clock and the monotonic one. */

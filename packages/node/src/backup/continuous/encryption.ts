@@ -1,7 +1,9 @@
 /** Encrypts the files of a backup with AES-256-GCM. Each file has a key of its own, so no nonce is ever used twice. */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, scryptSync } from "node:crypto";
 
-const [cipher, nonce, tagBytes] = ["aes-256-gcm", new Uint8Array(12), 16] as const;
+const cipher = "aes-256-gcm";
+const nonce = new Uint8Array(12);
+const tagBytes = 16;
 
 export class BackupKey {
   /** Tells a wrong secret from a damaged file. */

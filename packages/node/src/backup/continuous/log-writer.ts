@@ -60,7 +60,8 @@ export class LogWriter {
   /** Finds the end of the backup, and whether the node can continue there. */
   async findEnd(record: BackupRecord | undefined, leads: boolean): Promise<void> {
     const { archive } = this;
-    [this.standing, this.#seenAtMs] = [undefined, undefined];
+    this.standing = undefined;
+    this.#seenAtMs = undefined;
     const head = await findHead(archive);
     if (head === undefined) this.place ??= this.#backup.placeOf(archive, 0);
     // The cluster may not have recorded this writer's first file yet.
@@ -78,7 +79,8 @@ export class LogWriter {
 
   /** Resolves with false if the head has changed meanwhile. Then `findEnd` must follow. */
   async append({ first, last, bytes }: LogRecords, { record }: TailReport): Promise<boolean> {
-    const [archive, head] = [this.archive, this.#head];
+    const archive = this.archive;
+    const head = this.#head;
     const previous = head?.newest.last.slot === first - 1 ? head.newest : undefined;
     const count =
       previous !== undefined && head !== undefined && head.filesInFolder < filesPerFolder ? head.filesInFolder : 0;
@@ -101,7 +103,8 @@ export class LogWriter {
     const before = previous === undefined ? undefined : head?.request;
     const next = { newest, filesInFolder: count + 1, last: mark, request: request ?? before ?? mark, plainThrough };
     await writeHead(archive, next, found.value);
-    [this.#head, this.#seenAtMs] = [next, Date.now()];
+    this.#head = next;
+    this.#seenAtMs = Date.now();
     this.#recordWhenDue();
     return true;
   }
@@ -130,7 +133,8 @@ export class LogWriter {
 
   async #continueAt(head: Head | undefined, record: BackupRecord | undefined, leads: boolean): Promise<void> {
     const { archive } = this;
-    const [slot, recorded] = [head?.newest.last.slot ?? 0, this.#backup.ownOf(record?.place)?.head ?? 0];
+    const slot = head?.newest.last.slot ?? 0;
+    const recorded = this.#backup.ownOf(record?.place)?.head ?? 0;
     if (slot < recorded)
       this.#warn(
         `finds that ${archive.show()} has gone back from slot ${recorded} to ${slot}, and writes the rest again`,
@@ -140,7 +144,8 @@ export class LogWriter {
     const plainThrough = mustEncrypt ? Math.max(slot, (await archive.newestSnapshot())?.slot ?? 0) : head?.plainThrough;
     const next = head && { ...head, plainThrough };
     if (next !== undefined && (mustEncrypt || (leads && (await this.#needsHead(next))))) await this.#renewHead(next);
-    [this.#head, this.#seenAtMs] = [next, Date.now()];
+    this.#head = next;
+    this.#seenAtMs = Date.now();
     if (slot < recorded) this.place = undefined;
     this.#recordWhenDue();
   }

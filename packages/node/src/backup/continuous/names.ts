@@ -95,7 +95,8 @@ export function logFoldersAmong(names: readonly string[]): readonly number[] {
 export function logsAmong(folder: string, names: readonly string[]): readonly LogEntry[] {
   return names.toSorted().flatMap((name) => {
     const [, first, point = "", since, parent = "", id] = logPattern.exec(name) ?? [];
-    const [last, link] = [readPoint(point), id === undefined ? undefined : { parent, id }];
+    const last = readPoint(point);
+    const link = id === undefined ? undefined : { parent, id };
     if (last === undefined) return [];
     return { name: `${folder}/${name}`, first: Number(first), last, since: Number(since), link };
   });

@@ -41,7 +41,8 @@ export class NodeBackup {
       data: string,
       source: Pick<BackupSource, "node" | "isWitness" | "recoveredThrough" | "snapshots" | "tail" | "onNotice">,
     ): Effect.fn.Return<BackupWriter, ConfigurationError, Scope.Scope> {
-      const [stop, giveUp] = [new AbortController(), new AbortController()];
+      const stop = new AbortController();
+      const giveUp = new AbortController();
       const [target, keys] = yield* Effect.tryPromise({
         try: async () => [await openTarget(this.#config, giveUp.signal), keysOf(this.#config)] as const,
         catch: (cause) => new ConfigurationError({ message: `backup: ${errorMessage(cause)}`, cause }),

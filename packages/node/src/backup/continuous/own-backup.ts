@@ -79,7 +79,8 @@ export class OwnBackup {
     const archive = this.archiveOf(record);
     const head = await findHead(archive);
     this.requireUsable(archive, head, record?.place);
-    const [slot, recorded] = [head?.last.slot ?? 0, this.ownOf(record?.place)];
+    const slot = head?.last.slot ?? 0;
+    const recorded = this.ownOf(record?.place);
     if (recorded === undefined || slot >= recorded.head) return;
     const what = `${archive.show()} ends at slot ${slot}, but the backup has reached ${recorded.head}`;
     throw new BackupError(`${what}: ${this.#remedyFor(recorded)}`);

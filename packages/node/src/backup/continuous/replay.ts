@@ -145,7 +145,8 @@ async function replayerFor(manifest: Manifest, code: MachineCode): Promise<Repla
   const { machine } = replayer.replica;
   const named = (name: string, version: unknown): string =>
     version === undefined ? name : `${name} version ${version}`;
-  const [found, given] = [named(manifest.machine, manifest.version), named(machine.name, Object(machine).version)];
+  const found = named(manifest.machine, manifest.version);
+  const given = named(machine.name, Object(machine).version);
   if (found === given) return replayer;
   const remedy = manifest.machine === storeMachine ? "leave out" : "name its code with";
   throw new BackupError(`the backup contains ${found}, not ${given}; ${remedy} --machine-module and --machine-factory`);

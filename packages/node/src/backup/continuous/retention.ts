@@ -39,7 +39,8 @@ export async function removeOldFiles(
  */
 function agesOf(snapshots: readonly SnapshotEntry[], nowMs: number, snapshotMs: number): readonly number[] {
   const ages: number[] = [];
-  let [ageMs, nextMs] = [0, nowMs];
+  let ageMs = 0;
+  let nextMs = nowMs;
   for (const { atMs } of snapshots.toReversed()) {
     ageMs += Math.max(-snapshotMs, Math.min(snapshotMs, nextMs - atMs));
     nextMs = atMs;

@@ -100,7 +100,8 @@ class S3Target implements Target {
    * a bucket named backup, so only the server can tell.
    */
   async #findUrl(): Promise<string> {
-    const [{ endpoint }, { name, prefix }] = [this.#server, this.#bucket];
+    const { endpoint } = this.#server;
+    const { name, prefix } = this.#bucket;
     const inPath = `${endpoint}/${name}`;
     if (!new URL(endpoint).hostname.startsWith(`${name}.`)) return inPath;
     try {

@@ -47,18 +47,23 @@ export interface BackupSource extends Omit<OwnBackupOptions, "tail"> {
 }
 
 export const defaultBufferBytes = 64 * 1024 * 1024;
-const [defaultKeepHours, defaultSnapshotHours, hourMs] = [168, 6, 3_600_000];
+const defaultKeepHours = 168;
+const defaultSnapshotHours = 6;
+const hourMs = 3_600_000;
 /** A file of the log is written after this time, or as soon as it has this size. */
-const [fileMs, fileBytes] = [1000, 4 * 1024 * 1024];
+const fileMs = 1000;
+const fileBytes = 4 * 1024 * 1024;
 const pollMs = 200;
 /** Without a leader for this long, every node writes the log that it has: the others may be lost. */
 const leaderlessMs = 1500;
 /** After this time, a writer that knows of no restorable state reports as its lag how long it has been writing. */
 const startingMs = 5000;
 /** A snapshot is due when the log after the last one is this many times as large, and has this size. */
-const [logFactor, minLogBytes] = [4, 256 * 1024 * 1024];
+const logFactor = 4;
+const minLogBytes = 256 * 1024 * 1024;
 /** The time between two removals of old files, and after one has failed. */
-const [tidyMs, tidyAgainMs] = [60_000, 10_000];
+const tidyMs = 60_000;
+const tidyAgainMs = 10_000;
 /** The time between two searches for missing files. Each lists the whole log since the last snapshot. */
 const checkMs = 600_000;
 /** The roles write snapshots for the backup in at most this share of the time, even if the target fails or cannot keep up. */
@@ -66,7 +71,8 @@ const snapshotShare = 0.1;
 /** A copy that has failed is repeated after twice the time that it took. */
 const retryFactor = 3;
 /** A node that stops tries this long to complete the backup. It gives up earlier if the target fails, but not before the log has the time of its last write. */
-const [stopMs, failingMs] = [8000, 1500];
+const stopMs = 8000;
+const failingMs = 1500;
 /** Calls that a node has taken are usually applied within this time. */
 const lastCallsMs = 50;
 
@@ -180,10 +186,7 @@ export class BackupWriter {
   async #complete(end: AbortSignal): Promise<boolean> {
     this.#position?.log.doubt();
     const { votedSlot = 0 } = (await this.#tail(Infinity)) ?? {};
-    for (
-      let [holds, workedAt] = [false, performance.now()];
-      !end.aborted && performance.now() < workedAt + failingMs;
-    ) {
+    for (let holds = false, workedAt = performance.now(); !end.aborted && performance.now() < workedAt + failingMs;) {
       const hasMore = await this.#attempt("back up its log", () => this.#logStep(true));
       if (hasMore !== undefined) workedAt = performance.now();
       const position = this.#position;
@@ -222,7 +225,8 @@ export class BackupWriter {
 
   /** Writes at most one file. Returns whether more is waiting. */
   async #logStep(isLast: boolean): Promise<boolean> {
-    const [position, nowMs] = [this.#position, Date.now()];
+    const position = this.#position;
+    const nowMs = Date.now();
     const isDue =
       isLast || this.#failures.has("back up its log") || Math.abs(nowMs - (position?.loggedAtMs ?? 0)) >= fileMs;
     const minBytes = Math.min(fileBytes, (this.#config.bufferBytes ?? defaultBufferBytes) / 4);
@@ -302,7 +306,8 @@ export class BackupWriter {
   }
 
   async #writeLog(position: Position, records: LogRecords, report: TailReport): Promise<boolean> {
-    const [{ newest }, wasRestorable] = [position.log, isRestorable(position)];
+    const { newest } = position.log;
+    const wasRestorable = isRestorable(position);
     if (!(await position.log.append(records, report))) return false;
     position.bytesSinceSnapshot += records.bytes.length;
     if (newest === undefined || !wasRestorable || isRestorable(position)) return true;
@@ -337,7 +342,8 @@ export class BackupWriter {
 
   async #writeSnapshot(position: Position, stop: AbortSignal): Promise<void> {
     const { snapshots } = this.#source;
-    const [known, since] = [position.snapshot?.slot, performance.now()];
+    const known = position.snapshot?.slot;
+    const since = performance.now();
     this.#nextSnapshotAt = since + fileMs;
     // An earlier leader may have finished one meanwhile.
     if ((await this.#findSnapshot(position))?.slot !== known) position.bytesSinceSnapshot = 0;

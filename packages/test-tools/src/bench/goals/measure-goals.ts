@@ -70,9 +70,11 @@ export function measure(trial: Trial): Effect.Effect<Figures, ProgramError> {
 }
 
 function beside(threadEach: Figures, oneThread: Figures, kept: keyof GoalsByKept): readonly GoalFigure[] {
-  const [ofEach, ofOne] = [new Map(Object.entries(threadEach)), new Map(Object.entries(oneThread))];
+  const ofEach = new Map(Object.entries(threadEach));
+  const ofOne = new Map(Object.entries(oneThread));
   return Object.entries(costGoals).flatMap(([name, goals]) => {
-    const [each, one] = [ofEach.get(name), ofOne.get(name)];
+    const each = ofEach.get(name);
+    const one = ofOne.get(name);
     if (each === undefined || one === undefined) return [];
     const { figure, bound, value: goal } = goals[kept];
     const judged = (measured: number) => ({ measured, reached: isReached(goals[kept], measured) });

@@ -66,7 +66,9 @@ async function putsPerCoreSecond(
   const clients = connectTo(cluster, load);
   await clients.ready();
   const connect = (failed: (reason: unknown) => void): Connect => clients.connect(failed);
-  const [first, warmUp, later] = [new Meter(load), new Meter(load), new Meter(load)];
+  const first = new Meter(load);
+  const warmUp = new Meter(load);
+  const later = new Meter(load);
   await first.first(firstPuts, load.seconds, connect);
   await warmUp.round(load.seconds, connect);
   await later.round(load.seconds, connect);

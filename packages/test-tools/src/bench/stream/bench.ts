@@ -82,7 +82,8 @@ export const benchStream = Effect.fnUntraced(function* (
     yield* run(bare);
     copying.push(copiedBytesPerSecond());
   }
-  const [measured, floorMeasured] = [own.report(), bare.report()];
+  const measured = own.report();
+  const floorMeasured = bare.report();
   const copiedBytes = Math.max(...copying);
   return {
     protocol,

@@ -119,7 +119,9 @@ function* faults(state: State, peer: number): Generator<Move> {
     next.world.start(peer);
     return fault(next, words);
   };
-  const [wiping, restarting, copying] = [spend(state, "wipes"), spend(state, "restarts"), spend(state, "backups")];
+  const wiping = spend(state, "wipes");
+  const restarting = spend(state, "restarts");
+  const copying = spend(state, "backups");
   if (wiping) yield restart(wiping, (world) => world.wipe(peer), `${name} restarts with an empty folder`);
   if (restarting) yield restart(restarting, () => undefined, `${name} restarts`);
   if (copying) {

@@ -104,7 +104,8 @@ export class EtcdLoad {
 
   #context(name: string, last: AbortSignal): EtcdContext {
     const { servers, randomness, stop } = this.#options;
-    const [recorder, leases] = [this.#recorder, this.#leases];
+    const recorder = this.#recorder;
+    const leases = this.#leases;
     return {
       name,
       servers,

@@ -48,7 +48,8 @@ async function connect(machines: readonly number[]): Promise<void> {
   await runTool("ip", "link", "set", bridge, "up");
   await filter([]);
   for (const machine of machines) {
-    const [space, link] = [spaceOf(machine), linkOf(machine)];
+    const space = spaceOf(machine);
+    const link = linkOf(machine);
     await runTool("ip", "netns", "add", space);
     await runTool("ip", "link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", space);
     await runTool("ip", "link", "set", link, "master", bridge, "up");
@@ -82,7 +83,9 @@ const openDetour = Effect.fnUntraced(function* (
   folder: string,
   machine: number,
 ): Effect.fn.Return<void, ProgramError, Scope.Scope> {
-  const [near, far, slow] = [`near${machine}`, `far${machine}`, `slow${machine}`];
+  const near = `near${machine}`;
+  const far = `far${machine}`;
+  const slow = `slow${machine}`;
   yield* attempt(async () => {
     for (const tap of [near, far]) await runTool("ip", "tuntap", "add", tap, "mode", "tap");
     await runTool("ip", "link", "add", slow, "type", "bridge");

@@ -197,14 +197,21 @@ function readOperation(bytes: Bytes): Operation {
   const kind = bytes.oneOf<Operation["kind"]>("put", "delete", "range", "transaction");
   if (kind === "transaction") return readTransaction(bytes);
   if (kind === "put") {
-    const [key, value, flags] = [bytes.text(), bytes.text(), bytes.small(1)];
-    const [previous, keepValue, keepLease] = [(flags & 1) !== 0, (flags & 2) !== 0, (flags & 4) !== 0];
+    const key = bytes.text();
+    const value = bytes.text();
+    const flags = bytes.small(1);
+    const previous = (flags & 1) !== 0;
+    const keepValue = (flags & 2) !== 0;
+    const keepLease = (flags & 4) !== 0;
     return { kind, key, value, previous, keepValue, keepLease, lease: bytes.number(8) };
   }
-  const [keys, flags] = [readKeys(bytes), bytes.small(1)];
+  const keys = readKeys(bytes);
+  const flags = bytes.small(1);
   if (kind === "delete") return { kind, ...keys, previous: flags === 1 };
   const by = bytes.oneOf<OrderBy>("key", "version", "createRevision", "modRevision", "value");
-  const [revision, limit, _skipped] = [bytes.small(8), bytes.small(8), bytes.small(8)];
+  const revision = bytes.small(8);
+  const limit = bytes.small(8);
+  const _skipped = bytes.small(8);
   return {
     kind,
     ...keys,

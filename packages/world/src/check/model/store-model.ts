@@ -246,7 +246,8 @@ export class StoreModel {
   }
 
   #put(key: string, value: string, lease: bigint): Outcome {
-    const [before, modRevision] = [this.get(key), this.revision + 1];
+    const before = this.get(key);
+    const modRevision = this.revision + 1;
     const createRevision = before?.createRevision ?? modRevision;
     const after = { key, value, createRevision, modRevision, version: (before?.version ?? 0) + 1, lease };
     this.#keys.set(key, after);

@@ -24,12 +24,16 @@ export function comparedAcceptor({ newAcceptor, configuration, node, checkers, r
   const twin = newAcceptor({ ...configuration, lease: undefined });
   const acceptor = audited(newAcceptor(configuration), node, checkers.consensus);
   const log = new WrittenLog();
-  const [restore, lost] = [acceptor.restore.bind(acceptor), acceptor.lost?.bind(acceptor)];
-  const [step, tick] = [acceptor.step.bind(acceptor), acceptor.tick.bind(acceptor)];
+  const restore = acceptor.restore.bind(acceptor);
+  const lost = acceptor.lost?.bind(acceptor);
+  const step = acceptor.step.bind(acceptor);
+  const tick = acceptor.tick.bind(acceptor);
   const holdings = new Holdings(node, log, checkers, report);
   /** Follows what an action adds to the output. */
   const follow = (out: multi.Output, act: () => void): void => {
-    const [written, sent, waiting] = [out.persist.length, out.send.length, out.sendAfterPersist.length];
+    const written = out.persist.length;
+    const sent = out.send.length;
+    const waiting = out.sendAfterPersist.length;
     act();
     for (const entry of out.persist.slice(written)) log.add(entry);
     // An auxiliary keeps no values, and no leader counts on it for them.
@@ -37,7 +41,8 @@ export function comparedAcceptor({ newAcceptor, configuration, node, checkers, r
     for (const { message } of [...out.send.slice(sent), ...out.sendAfterPersist.slice(waiting)])
       if (message.kind === "Promised" || message.kind === "HeartbeatAck") holdings.claims(message);
   };
-  let [hasBegun, isDamaged] = [false, false];
+  let hasBegun = false;
+  let isDamaged = false;
   acceptor.restore = (entry) => {
     log.add(entry);
     twin.restore(entry);

@@ -73,7 +73,8 @@ function drawOperation(randomness: Randomness, known: Knowledge, depth: number):
   if (kind === "transaction" && depth < 2) return { kind, transaction: drawTransaction(randomness, known, depth + 1) };
   if (kind === "delete") return { kind, ...drawRange(randomness), previous: randomness.chance(0.5) };
   if (kind === "range") return { kind, ...drawRangeRequest(randomness, known) };
-  const [keepValue, keepLease] = [randomness.chance(0.1), randomness.chance(0.1)];
+  const keepValue = randomness.chance(0.1);
+  const keepLease = randomness.chance(0.1);
   return {
     kind: "put",
     key: randomness.pick(keys),

@@ -134,7 +134,8 @@ function framed(message: Buffer): Buffer {
 
 async function* messagesIn(chunks: AsyncIterable<Buffer>): AsyncGenerator<Message> {
   let parts: Buffer[] = [];
-  let [receivedBytes, neededBytes] = [0, headBytes];
+  let receivedBytes = 0;
+  let neededBytes = headBytes;
   for await (const chunk of chunks) {
     parts.push(chunk);
     receivedBytes += chunk.length;
@@ -143,7 +144,8 @@ async function* messagesIn(chunks: AsyncIterable<Buffer>): AsyncGenerator<Messag
     for (; rest.length >= (neededBytes = sizeOfFirst(rest)); rest = rest.subarray(neededBytes)) {
       yield new Message(rest.subarray(headBytes, neededBytes));
     }
-    [parts, receivedBytes] = [[rest], rest.length];
+    parts = [rest];
+    receivedBytes = rest.length;
   }
 }
 

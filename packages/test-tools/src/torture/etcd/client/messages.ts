@@ -67,7 +67,9 @@ function compareOf({ key, end, target, is, operand }: Comparison): Fields {
 export function replyOf(kind: Operation["kind"], response: Message): Reply {
   switch (kind) {
     case "range": {
-      const [records, more, count] = [response.messages(2).map(versionOf), response.flag(3), response.number(4)];
+      const records = response.messages(2).map(versionOf);
+      const more = response.flag(3);
+      const count = response.number(4);
       return { kind, revision: revisionOf(response), count, more, records };
     }
     case "put":
@@ -132,7 +134,8 @@ export function watchResponseOf(response: Message): WatchResponse {
 }
 
 function changeOf(event: Message): Change {
-  const [[record], [before]] = [event.messages(2).map(versionOf), event.messages(3).map(versionOf)];
+  const [record] = event.messages(2).map(versionOf);
+  const [before] = event.messages(3).map(versionOf);
   const isDeletion = event.flag(1);
   return { revision: record?.modRevision ?? 0, key: record?.key ?? "", before, after: isDeletion ? undefined : record };
 }

@@ -45,8 +45,10 @@ export class Message {
       return BigInt(byte & 127) | (byte > 127 ? next() << 7n : 0n);
     };
     while (at < bytes.length) {
-      const [tag, number] = [next(), next()];
-      const [field, type] = [Number(tag >> 3n), tag & 7n];
+      const tag = next();
+      const number = next();
+      const field = Number(tag >> 3n);
+      const type = tag & 7n;
       if (type === wireType.varint) this.#numbers.set(field, BigInt.asIntN(64, number));
       else if (type === wireType.bytes) this.#parts.push([field, bytes.subarray(at, (at += Number(number)))]);
       else throw new RangeError(`field ${field} of an answer has the wire type ${type}, which etcd does not use`);

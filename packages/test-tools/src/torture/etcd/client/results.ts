@@ -35,7 +35,8 @@ export async function perform(request: Request, send: Send): Promise<Result> {
       return answered({ revision: revisionOf(await ask("etcdserverpb.Lease/LeaseRevoke", { 1: request.lease })) });
     case "timeToLive": {
       const response = await ask("etcdserverpb.Lease/LeaseTimeToLive", { 1: request.lease, 2: true });
-      const [grantedSeconds, keys] = [response.number(4), response.texts(5)];
+      const grantedSeconds = response.number(4);
+      const keys = response.texts(5);
       return grantedSeconds > 0 ? answered({ keys: keys.toSorted() }) : noLease;
     }
     case "lock": {

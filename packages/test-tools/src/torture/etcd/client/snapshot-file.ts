@@ -24,7 +24,8 @@ const putKeyBytes = 17;
 
 /** @throws RangeError */
 export function readSnapshot(snapshot: Buffer): SnapshotContent {
-  const [file, checksum] = [snapshot.subarray(0, -32), snapshot.subarray(-32)];
+  const file = snapshot.subarray(0, -32);
+  const checksum = snapshot.subarray(-32);
   if (!createHash("sha256").update(file).digest().equals(checksum))
     throw new RangeError("a snapshot has a wrong SHA-256");
   const pageAt = (id: bigint): Buffer => file.subarray(Number(id) * file.readUInt32LE(meta.pageBytes));
@@ -33,7 +34,8 @@ export function readSnapshot(snapshot: Buffer): SnapshotContent {
       (element) =>
         page.readUInt16LE(8) === branchPage ? entriesOf(pageAt(element.readBigUInt64LE(8))) : [entryOf(element)],
     );
-  const [first, second] = [pageAt(0n), pageAt(1n)];
+  const first = pageAt(0n);
+  const second = pageAt(1n);
   const newest = first.readBigUInt64LE(meta.transaction) > second.readBigUInt64LE(meta.transaction) ? first : second;
   const buckets = entriesOf(pageAt(newest.readBigUInt64LE(meta.root)));
   const bucket = (name: string): readonly Entry[] => {
@@ -59,6 +61,8 @@ export function readSnapshot(snapshot: Buffer): SnapshotContent {
 }
 
 function entryOf(element: Buffer): Entry {
-  const [start, keyBytes, valueBytes] = [element.readUInt32LE(4), element.readUInt32LE(8), element.readUInt32LE(12)];
+  const start = element.readUInt32LE(4);
+  const keyBytes = element.readUInt32LE(8);
+  const valueBytes = element.readUInt32LE(12);
   return [element.subarray(start, start + keyBytes), element.subarray(start + keyBytes, start + keyBytes + valueBytes)];
 }

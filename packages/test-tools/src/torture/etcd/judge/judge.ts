@@ -61,10 +61,8 @@ export class Judge {
     else this.#waiting.push({ entry, seen });
     if (entry.kind === "call") this.#addCall(entry, seen);
     const last = this.#seen.at(-1) ?? this.#start;
-    const [revision, compacted] = [
-      Math.max(last.revision, revisionIn(entry) ?? 0),
-      Math.max(last.compacted, compactionIn(entry)),
-    ];
+    const revision = Math.max(last.revision, revisionIn(entry) ?? 0);
+    const compacted = Math.max(last.compacted, compactionIn(entry));
     if (revision > last.revision || compacted > last.compacted)
       this.#seen.push({ time: entry.ended, revision, compacted });
   }
@@ -141,7 +139,8 @@ export class Judge {
     const { request, result, began, ended } = call;
     if (result.kind !== "answered" && result.kind !== "refused") return;
     const refusal = result.kind === "refused" ? result.refusal : undefined;
-    const [first, last] = [startOf(call) ?? seen.revision, startOf(call) ?? latest];
+    const first = startOf(call) ?? seen.revision;
+    const last = startOf(call) ?? latest;
     const expectedAt = (revision: number): unknown => {
       const store = this.#replay.model.at(revision);
       store.apply(

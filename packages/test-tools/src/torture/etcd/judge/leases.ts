@@ -20,10 +20,8 @@ export class Leases {
   readonly #lives = new Map<bigint, Life>();
 
   granted(id: bigint, ttlSeconds: number, began: number): void {
-    const [existed, ended] = [
-      { time: began, revision: 0 },
-      { time: Infinity, revision: Infinity },
-    ];
+    const existed = { time: began, revision: 0 };
+    const ended = { time: Infinity, revision: Infinity };
     this.#lives.set(id, { ttlSeconds, expires: began + ttlSeconds * 1e6, revoked: Infinity, existed, ended });
   }
 

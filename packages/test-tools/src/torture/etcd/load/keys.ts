@@ -59,10 +59,12 @@ class Operations {
 
   #step(): Operation {
     const { randomness } = this.#context;
-    const [luck, previous] = [randomness.next(), randomness.chance(0.5)];
+    const luck = randomness.next();
+    const previous = randomness.chance(0.5);
     if (luck < 0.45) return this.#range();
     if (luck < 0.52) return { kind: "delete", ...drawKeys(this.#context), previous };
-    const [keepValue, keepLease] = [randomness.chance(0.05), randomness.chance(0.1)];
+    const keepValue = randomness.chance(0.05);
+    const keepLease = randomness.chance(0.1);
     const lease = !keepLease && randomness.chance(0.3) ? this.#lease : 0n;
     return {
       kind: "put",
