@@ -57,7 +57,7 @@ export function admit(options: WithAnySignal<CallOptions> | undefined, waiting =
   return deadlineMs;
 }
 
-/** The error of a call with several steps, of which an earlier one may have taken effect. */
+/** The error of a call with several requests, of which an earlier one may have taken effect. */
 export function afterEarlierSteps(failure: unknown): unknown {
   if (failure instanceof Cancelled) return new Cancelled({ reason: failure.reason, mayTakeEffect: true });
   if (failure instanceof Overloaded) return new Overloaded({ message: failure.message, mayTakeEffect: true });

@@ -1,7 +1,7 @@
 import { WaitingReplays } from "@synod/workflows/internal/worker";
 import { expect, test } from "vitest";
 
-test("the function of a waiting run is kept, but not across a restore, which may have changed its journal", () => {
+test("the function of a waiting run is kept, but not across a restore, which may have changed its history", () => {
   let generation = 0;
   const waiting = new WaitingReplays({ generation: () => generation } as never, 10);
   const replay = { position: 100, isSettled: true } as never;

@@ -435,7 +435,7 @@ describe("a mistake", () => {
 });
 
 describe("the limits", () => {
-  test("let a journal be larger than an answer", async () => {
+  test("let a history be larger than an answer", async () => {
     await using cluster = testCluster();
     const perform = async (run: Run, count: number): Promise<number> => {
       const parts = await Promise.all(Array.from({ length: count }, () => run.step("part", () => "x".repeat(250_000))));

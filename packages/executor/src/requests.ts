@@ -117,7 +117,7 @@ export class Requests {
       const transaction = withoutTimer();
       const error = textOf(failure, jobLimits.errorLength);
       const letter = { machine: name, id: String(id), data: encodeData({ command, input }, noLimit), error };
-      commands.run(transaction, machines.require({ machine: queues.name, version: 0 }), "buryTimer", letter);
+      commands.run(transaction, machines.require({ machine: queues.name, version: 0 }), "deadLetterTimer", letter);
       commit = transaction.prepare(() => undefined);
       notify(
         `the timer ${command} of the machine ${name} failed, and is now a dead letter of the queue ${timerQueueOf(name)}: ${error}`,

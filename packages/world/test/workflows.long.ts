@@ -126,13 +126,13 @@ test.each([
     found: /should end as completed, but ends with/,
   },
   {
-    mistake: "the journal does not keep the order of outcomes",
+    mistake: "the history does not keep the order of outcomes",
     machines: workflowsWith({
       advance(all, report, context) {
         const receipt = advance(all, report, context);
-        const journal = all.get(report.workflow)?.runs.get(report.id)?.journal;
-        const before = journal?.at(-2);
-        const last = journal?.at(-1);
+        const history = all.get(report.workflow)?.runs.get(report.id)?.history;
+        const before = history?.at(-2);
+        const last = history?.at(-1);
         // These two were under way together.
         if (
           before &&
@@ -140,7 +140,7 @@ test.each([
           [before, last].every((entry) => decodeEntry(entry).key.endsWith(" work")) &&
           decodeEntry(last).startedAt === decodeEntry(before).startedAt
         )
-          journal?.splice(-2, 2, last, before);
+          history?.splice(-2, 2, last, before);
         return receipt;
       },
     }),

@@ -1,5 +1,5 @@
 /**
- * Ids in the order of their arrival, as plain data. Each step takes constant time on average. That is not so for `shift` of an
+ * Ids in the order of their arrival, as plain data. Each operation takes constant time on average. That is not so for `shift` of an
  * array, or for the first entry of a map from which many were deleted.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The state of the queues, and the steps of a job:
+ * The state of the queues, and the transitions of a job:
  *
  *     add --> blocked --> delayed --> waiting --> active --> completed --> forgotten
  *                            ^         ^   ^        |
@@ -109,7 +109,7 @@ export function sizeOf({ id, data, output = "", error = "", turn }: StoredJob): 
 export type QueueContext = CommandContext<"wake" | "forget" | "expire">;
 
 /** Moves the jobs of one queue between their stages during one command, and keeps the counts and sizes right. */
-export class Steps {
+export class JobTransitions {
   readonly #all: Queues;
   readonly queue: StoredQueue;
   readonly #context: QueueContext;
@@ -156,7 +156,7 @@ export class Steps {
   }
 
   /** Forgets the losses of an active job that has shown progress since. */
-  acquit(job: StoredJob): void {
+  resetLosses(job: StoredJob): void {
     delete job.suspicion;
     job.attempt = 1;
   }
@@ -195,7 +195,7 @@ export class Steps {
     this.#enter(job, "dead", append(this.queue.dead, job.id));
     if (!this.queue.name.startsWith(runQueueOf(""))) return;
     const letter = { queue: this.queue.name, id: job.id, data: job.data };
-    Reflect.get(this.#context, setTimerOf)("synod/workflows", "bury", letter);
+    Reflect.get(this.#context, setTimerOf)("synod/workflows", "deadLetter", letter);
   }
 
   /** Lets a delayed job wait for a worker. */

@@ -4,7 +4,15 @@ import { decodeData, sameAsData } from "./job-data.ts";
 import { countsOf, listed, page, summaries } from "./job-lists.ts";
 import { jobLimits } from "./limits.ts";
 import { usualJobSettings as usual, type JobSettings, type NewJob } from "./new-job.ts";
-import { firstOf, fromVersion1, newQueue, Steps, type Lease, type QueueContext, type Queues } from "./queue-state.ts";
+import {
+  firstOf,
+  fromVersion1,
+  newQueue,
+  JobTransitions,
+  type Lease,
+  type QueueContext,
+  type Queues,
+} from "./queue-state.ts";
 import type { Stage, StoredJob, StoredQueue } from "./queue-state.ts";
 import { isolationOf, limitOf } from "./suspicion.ts";
 
@@ -64,22 +72,24 @@ export const queues = defineMachine(import.meta, {
     /** Whether the job is still active under this hold. It is a command, so that other machines can fence their writes with it. */
     holds,
     storeOutput,
-    acquit: (state, name: JobName, context: QueueContext) =>
-      change(state, name, context, ["active"], (steps, job) => steps.acquit(job)),
+    resetLosses: (state, name: JobName, context: QueueContext) =>
+      change(state, name, context, ["active"], (transitions, job) => transitions.resetLosses(job)),
     retry: (state, name: JobName, context: QueueContext) =>
-      change(state, name, context, ["dead"], (steps, job) => {
-        if (name.queue.startsWith(timerQueueOf(""))) return setTimerAgain(steps, job, context);
-        steps.retry(job);
+      change(state, name, context, ["dead"], (transitions, job) => {
+        if (name.queue.startsWith(timerQueueOf(""))) return setTimerAgain(transitions, job, context);
+        transitions.retry(job);
       }),
     remove: (state, name: JobName, context: QueueContext) =>
-      change(state, name, context, ["blocked", "delayed", "waiting", "dead"], (steps, job) => steps.remove(job)),
+      change(state, name, context, ["blocked", "delayed", "waiting", "dead"], (transitions, job) =>
+        transitions.remove(job),
+      ),
     // Timers run the following commands.
     wake: (state, name: JobName, context: QueueContext) =>
-      change(state, name, context, ["delayed"], (steps, job) => steps.wake(job)),
+      change(state, name, context, ["delayed"], (transitions, job) => transitions.wake(job)),
     forget: (state, name: JobName, context: QueueContext) =>
-      change(state, name, context, ["completed"], (steps, job) => steps.remove(job)),
+      change(state, name, context, ["completed"], (transitions, job) => transitions.remove(job)),
     expire,
-    buryTimer,
+    deadLetterTimer,
   },
   queries: {
     counts: (state, name: string) => countsOf(state.byName.get(name) ?? newQueue(name)),
@@ -128,7 +138,7 @@ function add(state: Queues, input: NewJob, context: QueueContext): boolean {
   if (backoffMs !== usual.backoffMs) job.backoffMs = backoffMs;
   if (keepIdMs !== usual.keepIdMs) job.keepIdMs = keepIdMs;
   if (key !== undefined) job.turn = { key, position: 0, dueMs: context.now + delayMs };
-  new Steps(state, queue, context).add(job, delayMs);
+  new JobTransitions(state, queue, context).add(job, delayMs);
   return true;
 }
 
@@ -141,7 +151,7 @@ function holds(state: Queues, { queue, id, hold }: JobName & Pick<TakenJob, "hol
 function storeOutput(state: Queues, input: StoredOutput, context: QueueContext): boolean {
   requireOutput(input.output);
   if (!holds(state, input)) return false;
-  return change(state, input, context, ["active"], (steps, job) => steps.storeOutput(job, input.output));
+  return change(state, input, context, ["active"], (transitions, job) => transitions.storeOutput(job, input.output));
 }
 
 function requireOutput(output: string): void {
@@ -175,19 +185,19 @@ function work(state: Queues, report: WorkerReport, context: QueueContext): Assig
   requireWhole("timeoutMs", report.timeoutMs, 1);
   requireWhole("wanted", report.wanted, 0, jobLimits.pageJobs);
   const queue = state.byName.get(report.queue) ?? newQueue(report.queue);
-  const steps = new Steps(state, queue, context);
+  const transitions = new JobTransitions(state, queue, context);
   const held = queue.leases.get(report.lease);
   if (held !== undefined) {
     context.cancel(held.timer);
     queue.leases.delete(report.lease);
-    settle(steps, held, report);
+    settle(transitions, held, report);
   }
   for (const id of report.cleared) {
     const job = queue.jobs.get(id);
     if (job !== undefined) delete job.suspicion;
   }
   const lease = held ?? { timer: 0, ids: new Set() };
-  const { jobs, isLimited } = take(steps, lease, report.wanted, context.now);
+  const { jobs, isLimited } = take(transitions, lease, report.wanted, context.now);
   let number = 0;
   if (lease.ids.size > 0) {
     // A counter would give the same numbers again after a backup is restored, while their first workers still run.
@@ -199,29 +209,38 @@ function work(state: Queues, report: WorkerReport, context: QueueContext): Assig
   return { isLost: report.lease !== 0 && !held, lease: number, jobs, hasWaiting: queue.counts.waiting > 0, isLimited };
 }
 
-function settle(steps: Steps, { ids, isolations }: Lease, { completed, failed, released, lost }: WorkerReport): void {
-  const { jobs } = steps.queue;
+function settle(
+  transitions: JobTransitions,
+  { ids, isolations }: Lease,
+  { completed, failed, released, lost }: WorkerReport,
+): void {
+  const { jobs } = transitions.queue;
   const together = ids.size;
-  const end = (id: string, step: (job: StoredJob) => void): void => {
+  const end = (id: string, transition: (job: StoredJob) => void): void => {
     const job = jobs.get(id);
     if (job === undefined || !ids.delete(id)) return;
     isolations?.delete(id);
-    step(job);
+    transition(job);
   };
-  for (const id of completed) end(id, (job) => steps.complete(job));
+  for (const id of completed) end(id, (job) => transitions.complete(job));
   for (const [id, error, isFinal] of failed) {
-    end(id, (job) => steps.fail(job, String(error).slice(0, jobLimits.errorLength), isFinal));
+    end(id, (job) => transitions.fail(job, String(error).slice(0, jobLimits.errorLength), isFinal));
   }
-  for (const id of released.toReversed()) end(id, (job) => steps.release(job));
-  for (const id of lost.toReversed()) end(id, (job) => steps.lose(job, together));
+  for (const id of released.toReversed()) end(id, (job) => transitions.release(job));
+  for (const id of lost.toReversed()) end(id, (job) => transitions.lose(job, together));
 }
 
-function take(steps: Steps, lease: Lease, wanted: number, nowMs: number): Pick<Assignment, "jobs" | "isLimited"> {
+function take(
+  transitions: JobTransitions,
+  lease: Lease,
+  wanted: number,
+  nowMs: number,
+): Pick<Assignment, "jobs" | "isLimited"> {
   const { ids } = lease;
   const jobs: TakenJob[] = [];
   let maxJobs = limitOf(lease.isolations?.values() ?? [], nowMs);
   for (let sizeBytes = 0; jobs.length < wanted && sizeBytes < jobLimits.pageBytes;) {
-    const job = firstOf(steps.queue, steps.queue.waiting);
+    const job = firstOf(transitions.queue, transitions.queue.waiting);
     if (job === undefined) break;
     const { id, data, output, suspicion } = job;
     // No job overtakes a suspect, so that some worker soon has room for it.
@@ -232,7 +251,7 @@ function take(steps: Steps, lease: Lease, wanted: number, nowMs: number): Pick<A
       lease.isolations.set(id, isolation);
       maxJobs = Math.min(maxJobs, isolation.maxJobs);
     }
-    steps.take(job);
+    transitions.take(job);
     ids.add(id);
     const taken = { id, data, attempt: job.attempt, hold: job.place };
     jobs.push(output === undefined ? taken : { ...taken, output });
@@ -247,10 +266,10 @@ function expire(state: Queues, input: Pick<WorkerReport, "queue" | "lease">, con
   if (queue === undefined || lease === undefined) return;
   queue.leases.delete(input.lease);
   context.cancel(lease.timer);
-  const steps = new Steps(state, queue, context);
+  const transitions = new JobTransitions(state, queue, context);
   for (const id of [...lease.ids].toReversed()) {
     const job = queue.jobs.get(id);
-    if (job !== undefined) steps.lose(job, lease.ids.size);
+    if (job !== undefined) transitions.lose(job, lease.ids.size);
   }
 }
 
@@ -260,7 +279,7 @@ export function timerQueueOf(machine: string): string {
 }
 
 /** The executor calls this for a timer that has failed. */
-function buryTimer(
+function deadLetterTimer(
   state: Queues,
   timer: Readonly<Record<"machine" | "id" | "data" | "error", string>>,
   context: QueueContext,
@@ -268,19 +287,19 @@ function buryTimer(
   const name = timerQueueOf(timer.machine);
   const { data } = timer;
   requireText("data", data, Infinity);
-  const steps = new Steps(state, state.byName.get(name) ?? newQueue(name), context);
+  const transitions = new JobTransitions(state, state.byName.get(name) ?? newQueue(name), context);
   // A machine that was removed begins again with the same ids.
   let id = String(timer.id);
-  while (steps.queue.jobs.has(id)) id += "+";
+  while (transitions.queue.jobs.has(id)) id += "+";
   const job: StoredJob = { id, data, attempts: 1, attempt: 1, stage: "waiting", place: 0 };
-  steps.add(job, 0);
-  steps.fail(job, String(timer.error).slice(0, jobLimits.errorLength));
+  transitions.add(job, 0);
+  transitions.fail(job, String(timer.error).slice(0, jobLimits.errorLength));
 }
 
-function setTimerAgain(steps: Steps, job: StoredJob, context: QueueContext): void {
+function setTimerAgain(transitions: JobTransitions, job: StoredJob, context: QueueContext): void {
   const { command, input } = Object(decodeData(job.data));
-  Reflect.get(context, setTimerOf)(steps.queue.name.slice(timerQueueOf("").length), command, input);
-  steps.remove(job);
+  Reflect.get(context, setTimerOf)(transitions.queue.name.slice(timerQueueOf("").length), command, input);
+  transitions.remove(job);
 }
 
 /** Changes a job if it is in one of these stages, and returns whether it was. */
@@ -289,11 +308,11 @@ function change(
   { queue: name, id }: JobName,
   context: QueueContext,
   stages: readonly Stage[],
-  step: (steps: Steps, job: StoredJob) => void,
+  transition: (transitions: JobTransitions, job: StoredJob) => void,
 ): boolean {
   const queue = state.byName.get(name);
   const job = queue?.jobs.get(id);
   if (queue === undefined || job === undefined || !stages.includes(job.stage)) return false;
-  step(new Steps(state, queue, context), job);
+  transition(new JobTransitions(state, queue, context), job);
   return true;
 }

@@ -56,7 +56,7 @@ export const schedules = defineMachine(import.meta, {
       state.set(name, { rule, stage: "planned", at: nextAt, timer });
     },
     start,
-    /** Starts a run of a workflow in the same step, so that it does not depend on the caller. */
+    /** Starts a run of a workflow in the same command, so that it does not depend on the caller. */
     startRun(state, due: Due & { readonly workflow: string }, context): void {
       const scheduledAt = new Date(due.at);
       if (!start(state, due, context)) return;

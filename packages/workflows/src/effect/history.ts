@@ -105,7 +105,7 @@ export class History {
     for (;;) {
       const event = await this.#run.lateStep("record", () => outbox.take());
       if (event !== undefined) this.#apply(event);
-      // After a retry, the journal still has the last step of the pass that has failed.
+      // After a retry, the history still has the last step of the pass that has failed.
       else if (outbox.isClosed) return;
     }
   }

@@ -1,5 +1,5 @@
 /** What the instance of a run is to give its function next, in the order in which it has happened. */
-import { partsOfKey, sizeOfStep, type Arrival, type StoredSignal } from "./journal.ts";
+import { partsOfKey, sizeOfStep, type Arrival, type StoredSignal } from "./history.ts";
 import { workflowLimits } from "./limits.ts";
 import type { StoredRun } from "./run-state.ts";
 

@@ -5,8 +5,8 @@
 import { runQueueOf, queues } from "@synod/jobs/internal";
 import { RunCancelled } from "@synod/machines/internal";
 import { failureOf } from "./failure.ts";
-import { partsOfKey, type RunName, type StepOutcome } from "./journal.ts";
-import { Life, type StoredRun, type WorkflowContext, type Workflows } from "./run-state.ts";
+import { partsOfKey, type RunName, type StepOutcome } from "./history.ts";
+import { RunLifecycle, type StoredRun, type WorkflowContext, type Workflows } from "./run-state.ts";
 
 export interface CancelRequest extends RunName {
   /** Ends it at once, without its clean-up. */
@@ -15,22 +15,22 @@ export interface CancelRequest extends RunName {
 
 /** Returns false if there is no such run, if it has ended, or if it is cleaning up and the cancel is not forced. */
 export function cancel(all: Workflows, { force, ...name }: CancelRequest, context: WorkflowContext): boolean {
-  const life = Life.of(all, name, context);
-  if (life === undefined || life.run.outcome !== undefined) return false;
-  const { run } = life;
+  const lifecycle = RunLifecycle.of(all, name, context);
+  if (lifecycle === undefined || lifecycle.run.outcome !== undefined) return false;
+  const { run } = lifecycle;
   if (run.cancel !== undefined && force !== true) return false;
   const children = [...(run.cancel?.children ?? []), ...childrenOf(run)];
   for (const child of children) context.after(0).cancel({ ...child, force });
-  const hasSteps = run.journal.length + run.openCount > 0;
+  const hasSteps = run.history.length + run.openCount > 0;
   if (hasSteps && force !== true) {
     run.cancel = { children };
-    if (run.job === "") life.resume();
-    else life.alert();
+    if (run.job === "") lifecycle.resume();
+    else lifecycle.alert();
     return true;
   }
   const job = { queue: runQueueOf(name.workflow), id: run.job };
-  if (job.id !== "" && !context.machine(queues).remove(job)) life.alert();
-  life.end("cancelled", cancelledOutcome(name));
+  if (job.id !== "" && !context.machine(queues).remove(job)) lifecycle.alert();
+  lifecycle.end("cancelled", cancelledOutcome(name));
   return true;
 }
 

@@ -2,7 +2,7 @@
 import { requireText, requireWhole } from "@synod/machines/internal";
 import { workflowLimits } from "./limits.ts";
 import { runsFrom } from "./reads.ts";
-import { Life, workflowOf, type StoredWorkflow, type WorkflowContext, type Workflows } from "./run-state.ts";
+import { RunLifecycle, workflowOf, type StoredWorkflow, type WorkflowContext, type Workflows } from "./run-state.ts";
 
 interface Page {
   readonly workflow: string;
@@ -60,12 +60,12 @@ export function resumePaused(all: Workflows, { workflow, from }: Page, context: 
   const { runs, next } = runsFrom(workflowOf(all, workflow), { states: ["paused"], from });
   for (const run of runs) {
     run.pauses = 0;
-    Life.of(all, { workflow, id: run.id }, context)?.resume();
+    RunLifecycle.of(all, { workflow, id: run.id }, context)?.resume();
   }
   if (next !== undefined) context.after(0).resumePaused({ workflow, from: next });
 }
 
-export function notePause({ run, workflow }: Life, code: string): void {
+export function notePause({ run, workflow }: RunLifecycle, code: string): void {
   if (run.pausedBy?.includes(code) !== true) run.pausedBy = [...(run.pausedBy ?? []), code];
   workflow.pauses.set(code, (workflow.pauses.get(code) ?? 0) + 1);
 }
@@ -88,7 +88,7 @@ export function adopt(
   for (let from: number | undefined = 0; from !== undefined && count < wanted;) {
     const { runs, next } = runsFrom(workflowOf(all, workflow), { states: ["paused"], from });
     const untried = runs.filter(({ job, pausedBy }) => job === "" && pausedBy?.includes(code) !== true);
-    for (const { id } of untried.slice(0, wanted - count)) Life.of(all, { workflow, id }, context)?.resume();
+    for (const { id } of untried.slice(0, wanted - count)) RunLifecycle.of(all, { workflow, id }, context)?.resume();
     count += untried.length;
     from = next;
   }
@@ -98,6 +98,6 @@ export function adopt(
 /** Applies a new `keepMs` to the runs that have ended. */
 export function keepAnew(all: Workflows, { workflow, from }: Page, context: WorkflowContext): void {
   const { runs, next } = runsFrom(workflowOf(all, workflow), { states: ["completed", "cancelled"], from });
-  for (const { id } of runs) Life.of(all, { workflow, id }, context)?.keep();
+  for (const { id } of runs) RunLifecycle.of(all, { workflow, id }, context)?.keep();
   if (next !== undefined) context.after(0).keepAnew({ workflow, from: next });
 }

@@ -1,5 +1,8 @@
-/** Version 1 gave each signal to a wait at once, kept no order of news, and knew one failed step of a run. */
-import { partsOfKey, type FailedStep } from "./journal.ts";
+/**
+ * Version 1 gave each signal to a wait at once, kept no order of news, and knew one failed step of a run.
+ * It stored the history under the name `journal`.
+ */
+import { partsOfKey, type FailedStep } from "./history.ts";
 import type { StoredRun, Workflows } from "./run-state.ts";
 
 export function fromVersion1(all: Workflows): Workflows {
@@ -18,7 +21,9 @@ export function fromVersion1(all: Workflows): Workflows {
   return all;
 }
 
-function convert(run: StoredRun & { failedStep?: FailedStep | undefined }): void {
+function convert(run: StoredRun & { failedStep?: FailedStep | undefined; journal?: string[] }): void {
+  Object.assign(run, { history: run.journal });
+  delete run.journal;
   if (run.failedStep !== undefined) run.failure = { steps: [run.failedStep], code: "" };
   delete run.failedStep;
   if (run.open === undefined && run.signals === undefined) return;

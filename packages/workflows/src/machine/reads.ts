@@ -1,7 +1,7 @@
 /** The queries for runs. Each answer is a page, whatever the size of a run or the number of runs. */
 import { requireWhole } from "@synod/machines/internal";
 import { arrivalsOf } from "./arrivals.ts";
-import { sizeOfStep, type Arrival, type OpenStep, type RunName, type RunState } from "./journal.ts";
+import { sizeOfStep, type Arrival, type OpenStep, type RunName, type RunState } from "./history.ts";
 import { workflowLimits } from "./limits.ts";
 import { numberOf, type StoredRun, type StoredStep, type StoredWorkflow, type Workflows } from "./run-state.ts";
 
@@ -27,7 +27,7 @@ export interface RunPage
     Readonly<Pick<StoredRun, "token" | "job" | "revision" | "input" | "checked" | "checkedBy" | "output" | "outcome">> {
   readonly isCancelling: boolean;
   /** See `decodeEntry`. */
-  readonly journal: readonly string[];
+  readonly history: readonly string[];
   readonly open: readonly OpenStep[];
   /** Only the last page has these two. The signals are the names of those that the run has not taken. */
   readonly arrivals: readonly Arrival[];
@@ -43,20 +43,20 @@ export interface RunList {
 
 const minListed = 250;
 
-/** The positions count through the journal, and then through the open steps. */
+/** The positions count through the history, and then through the open steps. */
 export function read(all: Workflows, { workflow, id, from }: RunName & { readonly from: number }): RunPage | undefined {
   requireWhole("from", from, 0);
   const run = all.get(workflow)?.runs.get(id);
   if (run === undefined) return undefined;
-  const journal = [] as string[];
+  const history = [] as string[];
   const open = [] as OpenStep[];
   const steps = Object.entries(run.open ?? {});
-  const end = run.journal.length + steps.length;
+  const end = run.history.length + steps.length;
   let position = from;
   for (let sizeBytes = 0; position < end && sizeBytes < workflowLimits.pageBytes; position++) {
-    const entry = run.journal[position];
-    const step = steps[position - run.journal.length];
-    if (entry !== undefined) journal.push(entry);
+    const entry = run.history[position];
+    const step = steps[position - run.history.length];
+    if (entry !== undefined) history.push(entry);
     else if (step !== undefined) open.push(shown(run, ...step));
     sizeBytes += sizeOfStep(step?.[0] ?? "", entry);
   }
@@ -73,7 +73,7 @@ export function read(all: Workflows, { workflow, id, from }: RunName & { readonl
     output,
     outcome,
     isCancelling: run.cancel !== undefined,
-    journal,
+    history,
     open,
     arrivals: isLast ? arrivalsOf(run) : [],
     signals: isLast ? (run.signals ?? []).map(({ name }) => name) : [],

@@ -1,53 +1,53 @@
 /** Lets a run go on that has failed, is paused, or waits in a backoff. A refusal undoes the whole command, also for children. */
 import { notFound } from "@synod/machines/internal";
 import { failureOf } from "./failure.ts";
-import { decodeEntry, partsOfKey, type FailedStep, type RunName } from "./journal.ts";
+import { decodeEntry, partsOfKey, type FailedStep, type RunName } from "./history.ts";
 import { awaitChild, exceededLimitOf, open } from "./reports.ts";
-import { Life, type WorkflowContext, type Workflows } from "./run-state.ts";
+import { RunLifecycle, type WorkflowContext, type Workflows } from "./run-state.ts";
 
 /** Returns false if there is nothing to try again. @throws RangeError with the reason why a retry cannot help */
 export function retry(all: Workflows, name: RunName, context: WorkflowContext): boolean {
-  const life = Life.of(all, name, context);
-  if (life === undefined) return false;
-  const { state } = life.run;
-  if (state === "failed") revive(life);
-  else if (state === "paused") life.resume();
-  return endBackoffs(life) || state === "failed" || state === "paused";
+  const lifecycle = RunLifecycle.of(all, name, context);
+  if (lifecycle === undefined) return false;
+  const { state } = lifecycle.run;
+  if (state === "failed") revive(lifecycle);
+  else if (state === "paused") lifecycle.resume();
+  return endBackoffs(lifecycle) || state === "failed" || state === "paused";
 }
 
-function endBackoffs(life: Life): boolean {
-  const inBackoff = Object.entries(life.run.open ?? {}).filter(
+function endBackoffs(lifecycle: RunLifecycle): boolean {
+  const inBackoff = Object.entries(lifecycle.run.open ?? {}).filter(
     ([key, { until }]) => until !== undefined && partsOfKey(key).kind === "step",
   );
-  for (const [key] of inBackoff) life.notify(key, undefined);
+  for (const [key] of inBackoff) lifecycle.notify(key, undefined);
   return inBackoff.length > 0;
 }
 
 /** Forgets the failures that have led to the end of the run, so that its function asks for these steps again. */
-function revive(life: Life): void {
-  const { run } = life;
-  const reason = reasonAgainst(life);
+function revive(lifecycle: RunLifecycle): void {
+  const { run } = lifecycle;
+  const reason = reasonAgainst(lifecycle);
   if (reason !== undefined) throw new RangeError(`the run ${run.id} cannot be retried: ${reason}`);
   const begun = [
-    ...run.journal.map(decodeEntry),
+    ...run.history.map(decodeEntry),
     ...Object.entries(run.open ?? {}).map(([key, step]) => ({ key, ...step })),
   ];
   const starts = new Map(begun.map(({ key, startedAt }) => [key, startedAt]));
-  const steps = [...(run.failure?.steps ?? []), ...closeFailedSiblings(life)];
+  const steps = [...(run.failure?.steps ?? []), ...closeFailedSiblings(lifecycle)];
   const keys = new Set(steps.map(({ key }) => key));
-  for (const [index, { key, value }] of [...run.journal.map(decodeEntry).entries()].toReversed()) {
+  for (const [index, { key, value }] of [...run.history.map(decodeEntry).entries()].toReversed()) {
     if (!keys.has(key)) continue;
-    run.journal.splice(index, 1);
+    run.history.splice(index, 1);
     run.sizeBytes -= value.length;
   }
   run.outcome = undefined;
   run.failure = undefined;
   run.endedAt = undefined;
-  life.enter("running");
-  life.resume();
+  lifecycle.enter("running");
+  lifecycle.resume();
   for (const { key, child } of steps) {
-    if (child !== undefined) reviveChild(life, key, child);
-    else if (partsOfKey(key).kind === "child") open(life, key, starts.get(key)).lacksId = true;
+    if (child !== undefined) reviveChild(lifecycle, key, child);
+    else if (partsOfKey(key).kind === "child") open(lifecycle, key, starts.get(key)).lacksId = true;
   }
 }
 
@@ -60,11 +60,11 @@ export function retryChild(
   { key, child: id, ...name }: RunName & Readonly<Record<"key" | "child", string>>,
   context: WorkflowContext,
 ): void {
-  const parent = Life.of(all, name, context);
+  const parent = RunLifecycle.of(all, name, context);
   const step = parent?.run.open?.[key];
   if (parent === undefined || step === undefined || parent.run.cancel !== undefined) return;
   const { name: workflow } = partsOfKey(key);
-  const child = Life.of(all, { workflow, id }, context);
+  const child = RunLifecycle.of(all, { workflow, id }, context);
   if (child === undefined) return parent.notify(key, failureOf(notFound(workflow, id)));
   // Otherwise the parent fails again, now with the id, and the next retry is refused with the reason.
   if (child.run.state === "failed" && reasonAgainst(child) === undefined) revive(child);
@@ -74,7 +74,7 @@ export function retryChild(
   if (child.run.outcome !== undefined) parent.wake();
 }
 
-function reasonAgainst({ run, workflow }: Life): string | undefined {
+function reasonAgainst({ run, workflow }: RunLifecycle): string | undefined {
   const limit = exceededLimitOf(run);
   if (limit !== undefined) return `it has more than ${limit}; start a new run`;
   const undone = "which may have undone earlier ones";
@@ -82,7 +82,7 @@ function reasonAgainst({ run, workflow }: Life): string | undefined {
   if (handled !== undefined)
     return `it has taken further steps after ${nameOf(handled)} failed, ${undone}; start a new run`;
   if (run.failure?.steps.length !== 0 || run.failure.code !== workflow.lastCode) return undefined;
-  const failed = run.journal.map(decodeEntry).findLast(({ error }) => error !== undefined);
+  const failed = run.history.map(decodeEntry).findLast(({ error }) => error !== undefined);
   if (failed === undefined) return undefined;
   const advice = "start a new run, or deploy a function that does not throw there";
   return `it has taken further steps after ${nameOf(failed)} failed, and has then thrown an error of its own; ${advice}`;
@@ -94,18 +94,18 @@ function nameOf({ key, child }: Pick<FailedStep, "key" | "child">): string {
 }
 
 /** The function has not got the errors of calls and children that have failed beside the first one. They would fail it again. */
-function closeFailedSiblings(life: Life): FailedStep[] {
-  const failed = Object.entries(life.run.open ?? {}).filter(([, { outcome }]) => outcome?.error !== undefined);
+function closeFailedSiblings(lifecycle: RunLifecycle): FailedStep[] {
+  const failed = Object.entries(lifecycle.run.open ?? {}).filter(([, { outcome }]) => outcome?.error !== undefined);
   for (const [key, { outcome }] of failed) {
-    life.run.sizeBytes -= outcome?.value.length ?? 0;
-    life.closeStep(key);
+    lifecycle.run.sizeBytes -= outcome?.value.length ?? 0;
+    lifecycle.closeStep(key);
   }
   return failed.map(([key, { child }]) => ({ key, child, isHandled: false }));
 }
 
 /** A child that was removed starts anew when the function asks for it. */
-function reviveChild(parent: Life, key: string, id: string): void {
-  const child = Life.of(parent.all, { workflow: partsOfKey(key).name, id }, parent.context);
+function reviveChild(parent: RunLifecycle, key: string, id: string): void {
+  const child = RunLifecycle.of(parent.all, { workflow: partsOfKey(key).name, id }, parent.context);
   if (child === undefined) return;
   const refusal = `the run ${parent.run.id} cannot be retried because of ${nameOf({ key, child: id })}`;
   if (child.run.state === "cancelled") throw new RangeError(`${refusal}, which was cancelled; remove that first`);

@@ -1,5 +1,5 @@
 /**
- * The state of the workflows, and the life of a run. It has a job while it is running, or while a paused one is tried again.
+ * The state of the workflows, and the lifecycle of a run. It has a job while it is running, or while a paused one is tried again.
  *
  *     start --> running --> completed or cancelled --> forgotten after keepMs
  *                ^   |
@@ -8,13 +8,13 @@
  */
 import { jobLimits, defaultJobSettings, newJob, runQueueOf, queues } from "@synod/jobs/internal";
 import { type CommandContext, QueueFull, requireText } from "@synod/machines/internal";
-import { partsOfKey } from "./journal.ts";
-import type { Checked, FailedStep, OpenStep, RunName, RunState, StepOutcome, StoredSignal } from "./journal.ts";
+import { partsOfKey } from "./history.ts";
+import type { Checked, FailedStep, OpenStep, RunName, RunState, StepOutcome, StoredSignal } from "./history.ts";
 import { defaultKeepMs, workflowLimits } from "./limits.ts";
 
 export interface StoredStep extends Omit<OpenStep, "key" | "isListening"> {
   timer?: number | undefined;
-  /** It has arrived, and is not in the journal yet. */
+  /** It has arrived, and is not in the history yet. */
   outcome?: StepOutcome | undefined;
   /** The place of that arrival among all news of the run. */
   order?: number | undefined;
@@ -49,7 +49,7 @@ export interface StoredRun {
   hold: number;
   revision: number;
   /** See `encodeEntry`. */
-  readonly journal: string[];
+  readonly history: string[];
   /** By their keys. A map would be a sixth of a sleeping run. */
   open: Record<string, StoredStep> | undefined;
   openCount: number;
@@ -166,7 +166,7 @@ export function requireChecked({ schema, output }: Checked): Checked {
 }
 
 /** Moves one run between its states during one command, and keeps its job, its timer and the lists right. */
-export class Life {
+export class RunLifecycle {
   readonly all: Workflows;
   readonly workflow: StoredWorkflow;
   readonly run: StoredRun;
@@ -179,14 +179,14 @@ export class Life {
     this.context = context;
   }
 
-  static of(all: Workflows, name: RunName, context: WorkflowContext): Life | undefined {
+  static of(all: Workflows, name: RunName, context: WorkflowContext): RunLifecycle | undefined {
     const workflow = all.get(name.workflow);
     const run = workflow?.runs.get(name.id);
-    return workflow && run && new Life(all, workflow, run, context);
+    return workflow && run && new RunLifecycle(all, workflow, run, context);
   }
 
   /** @throws RangeError, QueueFull */
-  static start(all: Workflows, { input, checked, ...name }: NewRun, context: WorkflowContext): Life {
+  static start(all: Workflows, { input, checked, ...name }: NewRun, context: WorkflowContext): RunLifecycle {
     requireText("id", name.id, workflowLimits.idLength);
     requireText("input", input, workflowLimits.valueBytes);
     const workflow = workflowOf(all, name.workflow);
@@ -201,18 +201,18 @@ export class Life {
       jobs: 0,
       hold: 0,
       revision: 0,
-      journal: [],
+      history: [],
       open: undefined,
       openCount: 0,
       sizeBytes: 0,
     };
     if (checked !== undefined) run.checked = requireChecked(checked);
     workflow.runs.set(run.id, run);
-    const life = new Life(all, workflow, run, context);
-    life.#list();
+    const lifecycle = new RunLifecycle(all, workflow, run, context);
+    lifecycle.#list();
     // An input and its output may not fit into one job.
-    life.#addJob(checked?.output === undefined ? [run.id, input, checked?.schema] : [run.id]);
-    return life;
+    lifecycle.#addJob(checked?.output === undefined ? [run.id, input, checked?.schema] : [run.id]);
+    return lifecycle;
   }
 
   get name(): RunName {
@@ -270,7 +270,7 @@ export class Life {
     if (state !== "failed") this.closeSteps();
     if (run.parents === undefined) return;
     for (const name of run.parents) {
-      const parent = Life.of(this.all, name, context);
+      const parent = RunLifecycle.of(this.all, name, context);
       if (parent?.run.token === name.token) parent.notify(name.key, { ...outcome });
     }
     run.parents = undefined;

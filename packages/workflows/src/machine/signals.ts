@@ -1,9 +1,9 @@
 /** Stores the signals of a run. Each stays until the instance reports that a wait has taken it. */
 import { requireText, notFound } from "@synod/machines/internal";
 import { receiverOf } from "./arrivals.ts";
-import type { RunName, StoredSignal } from "./journal.ts";
+import type { RunName, StoredSignal } from "./history.ts";
 import { workflowLimits } from "./limits.ts";
-import { Life, requireChecked, type WorkflowContext, type Workflows } from "./run-state.ts";
+import { RunLifecycle, requireChecked, type WorkflowContext, type Workflows } from "./run-state.ts";
 
 export type SentSignal = RunName & Omit<StoredSignal, "order">;
 
@@ -12,11 +12,11 @@ export function signal(all: Workflows, sent: SentSignal, context: WorkflowContex
   const { name, value, checked } = sent;
   requireText("signal", name);
   requireText("value", value, workflowLimits.valueBytes);
-  const life = Life.of(all, sent, context);
-  if (life === undefined) throw notFound(sent.workflow, sent.id);
-  const { run } = life;
+  const lifecycle = RunLifecycle.of(all, sent, context);
+  if (lifecycle === undefined) throw notFound(sent.workflow, sent.id);
+  const { run } = lifecycle;
   if (run.state === "completed" || run.state === "cancelled") return false;
-  const stored = { name, value, checked: checked && requireChecked(checked), order: life.nextOrder() };
+  const stored = { name, value, checked: checked && requireChecked(checked), order: lifecycle.nextOrder() };
   const key = receiverOf(run, name);
   // The signal that a run waits for must get in, or the run could never take the others.
   const isAwaited = key !== undefined && run.signals?.some((each) => each.name === name) !== true;
@@ -27,7 +27,7 @@ export function signal(all: Workflows, sent: SentSignal, context: WorkflowContex
     throw new RangeError(`the run ${run.id} is full: it may have ${limits}; send the signal when it has taken others`);
   }
   (run.signals ??= []).push(stored);
-  if (key !== undefined) life.wake();
+  if (key !== undefined) lifecycle.wake();
   return true;
 }
 

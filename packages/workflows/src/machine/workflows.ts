@@ -5,11 +5,11 @@ import { cancel } from "./cancel.ts";
 import { adopt, join, keepAnew, pausesByOthers, resumePaused } from "./deploys.ts";
 import { failureOf } from "./failure.ts";
 import { fromVersion1 } from "./from-version-1.ts";
-import type { RunName, StepOutcome } from "./journal.ts";
+import type { RunName, StepOutcome } from "./history.ts";
 import { list, read, type WorkflowSummary } from "./reads.ts";
 import { advance, finish, outcomeWhenDue, pauseAborted } from "./reports.ts";
 import { retry, retryChild } from "./retry.ts";
-import { Life, newWorkflow, type NewRun, type WorkflowContext, type Workflows } from "./run-state.ts";
+import { RunLifecycle, newWorkflow, type NewRun, type WorkflowContext, type Workflows } from "./run-state.ts";
 import { signal } from "./signals.ts";
 
 export const workflows = defineMachine(import.meta, {
@@ -31,18 +31,20 @@ export const workflows = defineMachine(import.meta, {
     pauseAborted,
     // Timers run the following commands.
     due: (all, step: RunName & { readonly key: string }, context: WorkflowContext) =>
-      Life.of(all, step, context)?.notify(step.key, outcomeWhenDue(step.key)),
-    resume: (all, name: RunName, context: WorkflowContext) => Life.of(all, name, context)?.resume(),
+      RunLifecycle.of(all, step, context)?.notify(step.key, outcomeWhenDue(step.key)),
+    resume: (all, name: RunName, context: WorkflowContext) => RunLifecycle.of(all, name, context)?.resume(),
     resumePaused,
     keepAnew,
     retryChild,
     forget(all, name: RunName, context: WorkflowContext): void {
-      const life = Life.of(all, name, context);
-      if (life?.run.outcome === undefined) return;
-      if (life.keptUntil <= context.now) life.forget();
-      else life.keep();
+      const lifecycle = RunLifecycle.of(all, name, context);
+      if (lifecycle?.run.outcome === undefined) return;
+      if (lifecycle.keptUntil <= context.now) lifecycle.forget();
+      else lifecycle.keep();
     },
-    bury,
+    deadLetter,
+    // A timer that version 1 has stored may have this name, and a migration cannot change timers.
+    bury: deadLetter,
   },
   queries: {
     read,
@@ -64,27 +66,31 @@ export const workflows = defineMachine(import.meta, {
 
 /** Returns false for a duplicate. */
 function startRun(all: Workflows, run: NewRun, context: WorkflowContext): boolean {
-  if (Life.of(all, run, context) !== undefined) return false;
-  Life.start(all, run, context);
+  if (RunLifecycle.of(all, run, context) !== undefined) return false;
+  RunLifecycle.start(all, run, context);
   return true;
 }
 
 /** Returns false unless the run has ended. */
 function remove(all: Workflows, name: RunName, context: WorkflowContext): boolean {
-  const life = Life.of(all, name, context);
-  if (life?.run.outcome === undefined) return false;
-  life.forget();
+  const lifecycle = RunLifecycle.of(all, name, context);
+  if (lifecycle?.run.outcome === undefined) return false;
+  lifecycle.forget();
   return true;
 }
 
 /** The job of a run has become a dead letter. A paused run would be tried again, and end further instances, so it fails. */
-function bury(all: Workflows, job: Readonly<Record<"queue" | "id" | "data", string>>, context: WorkflowContext): void {
+function deadLetter(
+  all: Workflows,
+  job: Readonly<Record<"queue" | "id" | "data", string>>,
+  context: WorkflowContext,
+): void {
   const workflow = job.queue.slice(runQueueOf("").length);
   const id = String(Object(decodeData(job.data))[0]);
-  const life = Life.of(all, { workflow, id }, context);
-  if (!context.machine(queues).remove({ queue: job.queue, id: job.id }) || life?.run.job !== job.id) return;
+  const lifecycle = RunLifecycle.of(all, { workflow, id }, context);
+  if (!context.machine(queues).remove({ queue: job.queue, id: job.id }) || lifecycle?.run.job !== job.id) return;
   // Its instance had stayed on for attempts under way.
-  if (life.run.outcome !== undefined) return void (life.run.job = "");
+  if (lifecycle.run.outcome !== undefined) return void (lifecycle.run.job = "");
   const advice = "find out whether it ends or blocks their process, and then retry it";
-  life.end("failed", failureOf(new Error(`the run ${id} has lost its instance again and again; ${advice}`)));
+  lifecycle.end("failed", failureOf(new Error(`the run ${id} has lost its instance again and again; ${advice}`)));
 }

@@ -3,7 +3,7 @@ import { inContext, Wait, type Time } from "@synod/calls/internal";
 import { isFinalError, StepTimeout, type ErrorClasses } from "@synod/machines/internal";
 import type { AsyncResource } from "node:async_hooks";
 import { failureOf } from "../machine/failure.ts";
-import { partsOfKey, type StepEvent, type StepOutcome } from "../machine/journal.ts";
+import { partsOfKey, type StepEvent, type StepOutcome } from "../machine/history.ts";
 import { encodeValue } from "../machine/limits.ts";
 import type { StepAttempt } from "./types.ts";
 

@@ -3,9 +3,9 @@
  * trial replays find out. They perform nothing: each step that has no stored outcome gives `undefined`.
  */
 import type { Routine } from "@synod/calls/internal";
-import type { History, Pending, Replay } from "./replay.ts";
+import type { StoredSteps, Pending, Replay } from "./replay.ts";
 
-type Journal = History["journal"];
+type History = StoredSteps["history"];
 
 /** A clean-up is found if it has at most this many steps. */
 const maxSteps = 16;
@@ -16,13 +16,13 @@ const maxSteps = 16;
  *
  * @param replayOf a new replay that has got these entries
  */
-export function* cleanUpOf(journal: Journal, replayOf: (entries: Journal) => Routine<Replay>): Routine<Set<string>> {
+export function* cleanUpOf(history: History, replayOf: (entries: History) => Routine<Replay>): Routine<Set<string>> {
   const found = new Set<string>();
-  for (let back = 0; back <= Math.min(maxSteps, journal.length); back++) {
-    const trial = yield* replayOf(journal.slice(0, journal.length - back));
+  for (let back = 0; back <= Math.min(maxSteps, history.length); back++) {
+    const trial = yield* replayOf(history.slice(0, history.length - back));
     if (trial.ending !== undefined) continue;
     if (back > 0) yield* trial.cancel([]);
-    const asked = yield* finish(trial, journal.slice(journal.length - back));
+    const asked = yield* finish(trial, history.slice(history.length - back));
     if (trial.hasRethrown) for (const key of asked) found.add(key);
   }
   return found;
@@ -34,7 +34,7 @@ export function mayCleanUp({ ask: { type } }: Pending): boolean {
 }
 
 /** Returns the keys whose outcomes the trial has got. */
-function* finish(trial: Replay, stored: Journal): Routine<string[]> {
+function* finish(trial: Replay, stored: History): Routine<string[]> {
   const asked: string[] = [];
   while (trial.ending === undefined && asked.length < maxSteps) {
     const [key] = trial.pending.entries().find(([, pending]) => mayCleanUp(pending)) ?? [];

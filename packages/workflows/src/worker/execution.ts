@@ -9,15 +9,15 @@ import { decodeData, type TakenJob } from "@synod/jobs/internal";
 import { CallAborted } from "@synod/machines/internal";
 import { messageOf } from "@synod/replica/internal";
 import { cancelledError } from "../machine/cancel.ts";
-import { decodeEntry, inputKey, partsOfKey, sizeOfStep } from "../machine/journal.ts";
-import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "../machine/journal.ts";
+import { decodeEntry, inputKey, partsOfKey, sizeOfStep } from "../machine/history.ts";
+import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "../machine/history.ts";
 import { workflowLimits } from "../machine/limits.ts";
 import type { RunPage } from "../machine/reads.ts";
 import { makesRoom } from "../machine/reports.ts";
 import { workflows } from "../machine/workflows.ts";
 import { beginAttempt, type Attempt, type AttemptEnd } from "./attempt.ts";
 import { cleanUpOf, mayCleanUp } from "./clean-up.ts";
-import type { History, Replay } from "./replay.ts";
+import type { StoredSteps, Replay } from "./replay.ts";
 import { performRun } from "./run.ts";
 import type { Definition } from "./types.ts";
 import { outputFor, type Sent } from "./values.ts";
@@ -73,7 +73,7 @@ export class Execution {
   #isAlerted = false;
   #changed = new Wait();
 
-  /** @param loaded its journal begins at the position of the replay */
+  /** @param loaded its history begins at the position of the replay */
   constructor(
     instance: Instance,
     job: HeldJob,
@@ -125,17 +125,17 @@ export class Execution {
   /** Returns false if it has overshot a cancel. */
   *#begin(): Routine<boolean> {
     const replay = this.#replay;
-    const { journal, open, arrivals, signals, isCancelling } = this.#run;
-    const history = { journal: journal.map(decodeEntry), open };
-    yield* replay.position === 0 ? this.#start(replay, history) : replay.catchUp(history);
+    const { history, open, arrivals, signals, isCancelling } = this.#run;
+    const stored = { history: history.map(decodeEntry), open };
+    yield* replay.position === 0 ? this.#start(replay, stored) : replay.catchUp(stored);
     if (!isCancelling || replay.isCancelled || replay.ending !== undefined) {
       this.#news = { arrivals, hasSignals: signals.length > 0 };
       return true;
     }
-    return yield* this.#cancel(history.journal);
+    return yield* this.#cancel(stored.history);
   }
 
-  *#cancel(journal: History["journal"]): Routine<boolean> {
+  *#cancel(history: StoredSteps["history"]): Routine<boolean> {
     const replay = this.#replay;
     const given: Finished[] = [];
     // These commands and steps have taken effect, so the function must know of them to undo them.
@@ -156,7 +156,7 @@ export class Execution {
         ? [...pending].filter(([, each]) => mayCleanUp(each)).map(([key]) => key)
         : given.map(({ key }) => key);
     const entries = [
-      ...journal,
+      ...history,
       ...(ending === undefined ? given : []).map(({ key, outcome }) => ({ key, ...outcome })),
     ];
     const cleanUp = atStake.length === 0 ? new Set() : yield* cleanUpOf(entries, (some) => this.#trial(some));
@@ -168,19 +168,19 @@ export class Execution {
     return true;
   }
 
-  *#trial(journal: History["journal"]): Routine<Replay> {
+  *#trial(history: StoredSteps["history"]): Routine<Replay> {
     const trial = this.#instance.newReplay();
-    yield* this.#start(trial, { journal, open: [] });
+    yield* this.#start(trial, { history, open: [] });
     return trial;
   }
 
-  *#start(replay: Replay, history: History): Routine<void> {
+  *#start(replay: Replay, stored: StoredSteps): Routine<void> {
     const { definition, closing } = this.#instance;
     const { id, token } = this.#run;
     const input = yield* this.#input(replay);
     if (input === undefined) return;
     const start = { id, token, input: decodeData(input), closing };
-    yield* replay.catchUp(history, () => performRun(definition, start, replay));
+    yield* replay.catchUp(stored, () => performRun(definition, start, replay));
   }
 
   /** Undefined if the schema refuses it. */

@@ -1,5 +1,5 @@
 /** Remembers the errors that a function has got, to say which of them have led to the failure of its run. */
-import { partsOfKey, type FailedStep } from "../machine/journal.ts";
+import { partsOfKey, type FailedStep } from "../machine/history.ts";
 
 interface Failure extends Omit<FailedStep, "isHandled"> {
   readonly error: unknown;

@@ -1,13 +1,13 @@
 /**
- * Gives a workflow's function its outcomes: first those of the journal, and then new ones. It gets one in each turn, and may use
- * `run` only during the microtasks of that turn. So what it does depends only on the order of the journal.
+ * Gives a workflow's function its outcomes: first those of the history, and then new ones. It gets one in each turn, and may use
+ * `run` only during the microtasks of that turn. So what it does depends only on the order of the history.
  */
 import { withoutContext, answerTo, resultOf, type Routine } from "@synod/calls/internal";
 import type { ErrorClasses } from "@synod/machines/internal";
 import { messageOf } from "@synod/replica/internal";
 import { failureOf } from "../machine/failure.ts";
-import { cancelKey, partsOfKey, startKeyOf, stepKeyOf } from "../machine/journal.ts";
-import type { Arrival, Ask, Checked, Ending, OpenStep, StepEvent, StepOutcome } from "../machine/journal.ts";
+import { cancelKey, partsOfKey, startKeyOf, stepKeyOf } from "../machine/history.ts";
+import type { Arrival, Ask, Checked, Ending, OpenStep, StepEvent, StepOutcome } from "../machine/history.ts";
 import { encodeValue } from "../machine/limits.ts";
 import type { StepCode } from "./attempt.ts";
 import { failedChildrenIn, Failures, partsOf } from "./failures.ts";
@@ -34,9 +34,9 @@ export interface Pending extends Question, PromiseWithResolvers<unknown> {
   isListening: boolean;
 }
 
-/** What is stored of a run. The journal begins after the entries that the function has got. */
-export interface History {
-  readonly journal: readonly (StepOutcome & { readonly key: string })[];
+/** What is stored of a run. The history begins after the entries that the function has got. */
+export interface StoredSteps {
+  readonly history: readonly (StepOutcome & { readonly key: string })[];
   readonly open: readonly OpenStep[];
 }
 
@@ -57,7 +57,7 @@ const foreignAwait =
 
 /** The events that record what has happened, and start nothing. */
 const facts: ReadonlySet<StepEvent["type"]> = new Set(["settle", "take", "output", "backoff", "changed", "cancel"]);
-/** The events that add an entry to the journal. */
+/** The events that add an entry to the history. */
 const entries: ReadonlySet<StepEvent["type"]> = new Set(["settle", "take", "changed", "cancel"]);
 
 export class Replay {
@@ -69,12 +69,12 @@ export class Replay {
   ending: Extract<Ending, { readonly type: "pause" | "end" }> | undefined;
   /** What the function has thrown, unless that is its cancel. */
   mistake: { readonly error: unknown } | undefined;
-  /** The number of entries of the journal that the function has got, or has caused. */
+  /** The number of entries of the history that the function has got, or has caused. */
   position = 0;
   /** Called when the function has done something outside its turn. */
   onInterrupt: (() => void) | undefined;
   readonly #host: ReplayHost;
-  /** The stored steps that the function has not asked for; for entries of the journal, without a value. */
+  /** The stored steps that the function has not asked for; for entries of the history, without a value. */
   readonly #unasked = new Map<string, OpenStep | undefined>();
   readonly #counts = new Map<string, number>();
   readonly #changes = new Map<string, boolean>();
@@ -93,7 +93,7 @@ export class Replay {
     this.#host = host;
   }
 
-  /** Whether the journal keeps all that the function has got. A retry removes the failures that no question has followed. */
+  /** Whether the history keeps all that the function has got. A retry removes the failures that no question has followed. */
   get isSettled(): boolean {
     return this.ending === undefined && this.#questions > this.#failures.lastQuestions;
   }
@@ -116,16 +116,16 @@ export class Replay {
    *
    * @param perform starts the function, unless it is already waiting
    */
-  *catchUp({ journal, open }: History, perform?: () => Promise<unknown>): Routine<void> {
-    this.position += journal.length;
-    for (const { key } of journal) if (!this.pending.has(key)) this.#unasked.set(key, undefined);
+  *catchUp({ history, open }: StoredSteps, perform?: () => Promise<unknown>): Routine<void> {
+    this.position += history.length;
+    for (const { key } of history) if (!this.pending.has(key)) this.#unasked.set(key, undefined);
     for (const step of open) {
       const pending = this.pending.get(step.key);
       if (pending === undefined) this.#unasked.set(step.key, step);
       else this.#reopen(pending, step);
     }
     if (perform !== undefined) yield* this.#turn(() => void withoutContext(() => this.#follow(perform)));
-    for (const entry of journal) {
+    for (const entry of history) {
       const { key } = entry;
       const { kind } = partsOfKey(key);
       if (kind === "changed") {

@@ -3,7 +3,7 @@ import { requireKnown } from "@synod/calls/internal";
 import { defaultJobSettings } from "@synod/jobs/internal";
 import { requireText, requireWhole, type MachineDefinition } from "@synod/machines/internal";
 import { AsyncResource } from "node:async_hooks";
-import type { StepOutcome } from "../machine/journal.ts";
+import type { StepOutcome } from "../machine/history.ts";
 import { encodeValue, workflowLimits } from "../machine/limits.ts";
 import type { Question, Replay } from "./replay.ts";
 import type { Definition, EngineRun, SignalSchemas, StepAttempt, StepOptions } from "./types.ts";

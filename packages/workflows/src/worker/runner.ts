@@ -101,7 +101,7 @@ export class WorkflowRunner {
         const loaded = fresh ?? (yield* this.#load(job, id, replay.position, lost));
         if (replay.position > 0 && generation !== link.generation?.()) continue;
         if (loaded === undefined) return undefined;
-        // A cancel needs the whole journal.
+        // A cancel needs the whole history.
         if (loaded.isCancelling && !replay.isCancelled && replay.position > 0) continue;
         const known = status === "overshot" ? { ...loaded, arrivals: [], finished: [] } : { ...loaded, finished };
         const execution = new Execution(this.#instanceFor(id), job, known, replay);
@@ -143,7 +143,7 @@ export class WorkflowRunner {
     }
   }
 
-  /** Undefined if the run no longer needs this job. @param skipped the number of entries of the journal that it leaves out */
+  /** Undefined if the run no longer needs this job. @param skipped the number of entries of the history that it leaves out */
   *#load(job: TakenJob, id: string, skipped: number, lost: AbortSignal): Routine<LoadedRun | undefined> {
     const link = this.#link;
     const workflow = this.#definition.name;
@@ -199,7 +199,7 @@ export class WorkflowRunner {
 function newRun(job: TakenJob, [id, input, schema]: RunJob): LoadedRun | undefined {
   if (input === undefined) return undefined;
   const checked = schema === undefined ? undefined : { schema };
-  const nothing = { journal: [], open: [], arrivals: [], signals: [], error: undefined, isCancelling: false };
+  const nothing = { history: [], open: [], arrivals: [], signals: [], error: undefined, isCancelling: false };
   return { id, token: tokenOf(job), input, checked, revision: 0, ...nothing };
 }
 

@@ -3,7 +3,7 @@ import { withoutContext } from "@synod/calls/internal";
 import { decodeData } from "@synod/jobs/internal";
 import { errorFrom, outputOf, type ErrorClasses, type StandardSchema } from "@synod/machines/internal";
 import { createHash, randomUUID } from "node:crypto";
-import type { Checked, StepOutcome } from "../machine/journal.ts";
+import type { Checked, StepOutcome } from "../machine/history.ts";
 import { encodeValue } from "../machine/limits.ts";
 import type { Definition, SignalSchemas } from "./types.ts";
 

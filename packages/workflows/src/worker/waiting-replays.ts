@@ -1,8 +1,8 @@
-/** Keeps the functions of long runs while they wait. Otherwise a loop of n sleeps would replay its journal n times. */
+/** Keeps the functions of long runs while they wait. Otherwise a loop of n sleeps would replay its history n times. */
 import type { Link } from "@synod/calls/internal";
 import type { Replay } from "./replay.ts";
 
-/** Shorter journals replay quickly, and their runs must not displace the long ones. */
+/** Shorter historys replay quickly, and their runs must not displace the long ones. */
 const minEntries = 16;
 
 export class WaitingReplays {
@@ -24,7 +24,7 @@ export class WaitingReplays {
     if (this.#kept.size > this.#maxRuns) this.#kept.delete(oldest);
   }
 
-  /** After a restore, the run may have another journal than the function has got. */
+  /** After a restore, the run may have another history than the function has got. */
   take(token: string): Replay | undefined {
     const kept = this.#kept.get(token);
     this.#kept.delete(token);

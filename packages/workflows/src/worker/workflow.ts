@@ -15,8 +15,8 @@ import { decodeData } from "@synod/jobs/internal";
 import { closeDeadlineOf, reporterOf, requireFunction, type CloseOptions } from "@synod/jobs/internal/worker";
 import { requireText, requireWhole, type StandardSchema } from "@synod/machines/internal";
 import { randomUUID } from "node:crypto";
-import { decodeEntry, partsOfKey } from "../machine/journal.ts";
-import type { JournalEntry, OpenStep, RunName, RunState, StepKind } from "../machine/journal.ts";
+import { decodeEntry, partsOfKey } from "../machine/history.ts";
+import type { HistoryEntry, OpenStep, RunName, RunState, StepKind } from "../machine/history.ts";
 import { defaultKeepMs, encodeSignal, encodeValue, workflowLimits } from "../machine/limits.ts";
 import type { RunList, RunSummary } from "../machine/reads.ts";
 import type { workflows } from "../machine/workflows.ts";
@@ -187,7 +187,7 @@ export class Workflow<
     // `start` and the function have stored these types.
     const input = decodeData(run.input) as Input;
     const result = state === "completed" && outcome !== undefined ? (valueOf(outcome) as Result) : undefined;
-    const steps = run.journal.map(decodeEntry).flatMap(statusOf);
+    const steps = run.history.map(decodeEntry).flatMap(statusOf);
     const arrived = new Set(run.arrivals.flatMap((arrival) => (arrival.outcome === undefined ? [] : arrival.key)));
     const waitsFor = run.open.filter(({ key }) => !arrived.has(key)).flatMap(statusOf);
     return { id, state, startedAt, endedAt, error, input, result, steps, waitsFor, signals };
@@ -244,7 +244,7 @@ export class Workflow<
   async [lastResult](id: string, step: string, options?: QueryOptions): Promise<unknown> {
     const name = this.#named(id);
     const run = await promiseOf(loadRun((from) => resultOf(this.#client.read({ ...name, from }, options))));
-    const last = run?.journal.map(decodeEntry).findLast(({ key, error }) => {
+    const last = run?.history.map(decodeEntry).findLast(({ key, error }) => {
       const parts = partsOfKey(key);
       return parts.kind === "step" && parts.name === step && error === undefined;
     });
@@ -276,7 +276,7 @@ export class Workflow<
   }
 }
 
-function statusOf(step: Partial<JournalEntry & OpenStep> & Omit<OpenStep, "until">): StepStatus | [] {
+function statusOf(step: Partial<HistoryEntry & OpenStep> & Omit<OpenStep, "until">): StepStatus | [] {
   const { key, failures = 0, lastError, error = lastError, startedAt, endedAt, until } = step;
   const { kind, name } = partsOfKey(key);
   if (kind === "start") return [];

@@ -100,7 +100,7 @@ export class Model implements Judge {
   }
 
   #run({ step, code, call }: CodeRun, asked: AnsweredCall | undefined): void {
-    if (step === undefined) return this.#bury(Object(call?.input), code?.name ?? "");
+    if (step === undefined) return this.#deadLetter(Object(call?.input), code?.name ?? "");
     if (step[0] === stepKind.command) return asked && this.#command(asked);
     if (code === undefined) return this.#report("model", "a timer is of no known machine");
     if (step[0] === stepKind.timer) return this.#timer(code.name, step[2]);
@@ -145,13 +145,17 @@ export class Model implements Judge {
   }
 
   /** A timer becomes a dead letter of the queues. */
-  #bury(letter: { readonly machine: string; readonly id: string }, queues: string): void {
+  #deadLetter(letter: { readonly machine: string; readonly id: string }, queues: string): void {
     const machine = letter.machine;
     const id = Number(letter.id);
     if (this.#dueTimer(machine, id) === undefined) return;
     if (this.#failedTimer !== `${machine} ${id}` && !this.#aborts.has([stepKind.timer, crc32c(utf8(machine)), id]))
       this.#report("timers", `timer ${id} of ${machine} becomes a dead letter, but has not failed`);
-    this.#change(withoutTimer(this.#machines, machine, id), { machine: queues, name: "buryTimer", input: letter });
+    this.#change(withoutTimer(this.#machines, machine, id), {
+      machine: queues,
+      name: "deadLetterTimer",
+      input: letter,
+    });
     this.#reached.count("machine-timers-dead");
   }
 

@@ -1,11 +1,11 @@
 /**
  * What an instance and the machine tell each other about a run. Each thing that the function asks of `run` is a step here:
  *
- *     ask --> open --------------------------------> settle --> an entry of the journal
+ *     ask --> open --------------------------------> settle --> an entry of the history
  *              |  the instance performs it, or         ^
  *              +- its outcome arrives in the machine --+
  *
- * Only the instance settles steps, so the journal has the order in which the function got their outcomes.
+ * Only the instance settles steps, so the history has the order in which the function got their outcomes.
  */
 import { jobLimits } from "@synod/jobs/internal";
 
@@ -61,7 +61,7 @@ export interface OpenStep {
   lacksId?: boolean | undefined;
 }
 
-export interface JournalEntry extends StepOutcome, Omit<OpenStep, "until" | "isListening" | "lacksId"> {
+export interface HistoryEntry extends StepOutcome, Omit<OpenStep, "until" | "isListening" | "lacksId"> {
   readonly endedAt: number;
 }
 
@@ -168,12 +168,12 @@ export function startKeyOf(childKey: string): string {
 }
 
 /** An entry never changes, and as a string it takes a third of the memory. JSON has no line break, so the value can follow one. */
-export function encodeEntry({ key, startedAt, endedAt, value, ...rare }: JournalEntry): string {
+export function encodeEntry({ key, startedAt, endedAt, value, ...rare }: HistoryEntry): string {
   const isUsual = Object.values(rare).every((each) => each === undefined);
   return `${JSON.stringify([key, startedAt, endedAt - startedAt, isUsual ? undefined : rare])}\n${value}`;
 }
 
-export function decodeEntry(entry: string): JournalEntry {
+export function decodeEntry(entry: string): HistoryEntry {
   const end = entry.indexOf("\n");
   const [key, startedAt, durationMs, rare] = JSON.parse(entry.slice(0, end));
   return { key, startedAt, endedAt: startedAt + durationMs, value: entry.slice(end + 1), ...rare };
