@@ -100,8 +100,6 @@ export default defineConfig({
       {
         depConstraints: layers,
         allowCircularSelfDependency: true,
-        // The tests of the test tools run their commands as the program does.
-        allow: ["../../../apps/synod/test/*"],
         // Loaded later where it is not always needed: what makes certificates, and what signs messages. Only tests
         // import the test tools at once.
         checkDynamicDependenciesExceptions: ["@synod/node", "@synod/signatures", "@synod/test-tools/internal"],
@@ -113,8 +111,11 @@ export default defineConfig({
     "typescript/switch-exhaustiveness-check": ["error", { considerDefaultExhaustiveForUnions: true }],
   },
   overrides: [
-    // What is of no layer: it uses all of them.
-    { files: ["examples/**", "tools/**"], rules: { "@nx/enforce-module-boundaries": "off" } },
+    // Tests may import upwards. Nx makes its graph from each package.json alone, so they add no circle to it.
+    {
+      files: ["examples/**", "tools/**", "{packages,apps}/*/test/**"],
+      rules: { "@nx/enforce-module-boundaries": "off" },
+    },
     {
       files: allSources,
       rules: { "no-restricted-properties": ["error", { property: "existsSync", message: guesses }] },

@@ -2,9 +2,9 @@
  * Tests which requests interfere. The order of the others must change neither their replies nor, after the next no-op,
  * the state.
  */
+import { jsonMachine } from "@synod/machines";
+import { encodeJson } from "@synod/machines/internal";
 import { addressOf, type Value } from "@synod/protocol";
-import { encodeClose, encodeOpen, QueryWriter, Replica, RequestWriter } from "@synod/replica";
-import { encodeRead, newInterference } from "@synod/replica/internal";
 import {
   encodeAppend,
   encodeCas,
@@ -18,8 +18,9 @@ import {
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { jsonMachine } from "../src/index.ts";
-import { encodeJson } from "../src/internal.ts";
+import { encodeClose, encodeOpen, QueryWriter, RequestWriter, encodeRead } from "../src/entries.ts";
+import { newInterference } from "../src/interference.ts";
+import { Replica } from "../src/replica.ts";
 
 type Write = (writer: ByteWriter) => void;
 

@@ -1,9 +1,9 @@
+import { testCluster } from "@synod/client/testing";
 import { FinalError } from "@synod/machines";
-import type { Run } from "@synod/workflows/internal/worker";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { describe, expect, expectTypeOf, test } from "vitest";
 import { z } from "zod";
-import { testCluster } from "../src/testing/index.ts";
+import type { Run } from "../src/worker/types.ts";
 
 const quiet = { onError: () => undefined };
 const refuse = () => Promise.reject(new FinalError("no such address"));

@@ -4,7 +4,7 @@ import { defineMachine, type CommandContext, type MachineDefinition } from "@syn
 import { InvalidInput, QuotaExceeded } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { testCluster, type TestClusterOptions } from "../src/testing/index.ts";
+import { testCluster, type TestClusterOptions } from "@synod/client/testing";
 
 class Broken extends Error {}
 

@@ -1,9 +1,9 @@
 import { run, rethrow, type Link, JobLost, SessionExpired } from "@synod/calls/internal";
-import { WorkerLoop } from "@synod/jobs/internal/worker";
 import { readCallName } from "@synod/machines/internal";
 import { readValue as readPlainData } from "@synod/values/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
+import { WorkerLoop } from "../src/worker/worker-loop.ts";
 
 /** A worker whose queue always has waiting jobs. The test answers its reports, and ends its jobs. */
 function scriptedWorker(generation: () => number, onError = (error: unknown): void => expect.fail(String(error))) {

@@ -1,10 +1,10 @@
 /** The rules of docs/machines.md for time and timers. */
+import { testCluster } from "@synod/client/testing";
 import { defineMachine } from "@synod/machines";
 import { InvalidInput } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { testCluster } from "../src/testing/index.ts";
-import { allOf } from "./all-of.ts";
+import { allOf } from "../../client/test/all-of.ts";
 
 const parts = {
   name: "alarms",

@@ -1,6 +1,6 @@
 import { expect, test, vi } from "vitest";
 import { z } from "zod";
-import { testCluster } from "../src/testing/index.ts";
+import { testCluster } from "@synod/client/testing";
 
 const onError = () => undefined;
 

@@ -1,7 +1,7 @@
-import type { Run } from "@synod/workflows/internal/worker";
+import { testCluster } from "@synod/client/testing";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { testCluster } from "../src/testing/index.ts";
+import type { Run } from "../src/worker/types.ts";
 
 const quiet = { onError: () => undefined };
 

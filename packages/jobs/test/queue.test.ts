@@ -1,6 +1,6 @@
 import { FinalError } from "@synod/machines/internal";
 import { expect, test } from "vitest";
-import { testCluster } from "../src/testing/index.ts";
+import { testCluster } from "@synod/client/testing";
 
 test("a FinalError ends the retries", async () => {
   await using cluster = testCluster({ machines: [] });

@@ -1,6 +1,8 @@
-import { abortedBy, leavable, passed } from "@synod/calls/internal";
 import { getEventListeners } from "node:events";
 import { expect, test } from "vitest";
+import { abortedBy } from "../src/abort-listeners.ts";
+import { leavable } from "../src/leavable.ts";
+import { passed } from "../src/pause.ts";
 
 const stoppedTime = { now: () => 0, every: () => () => undefined };
 

@@ -1,11 +1,11 @@
+import { testCluster, type TestCluster } from "@synod/client/testing";
 import { queues, runQueueOf } from "@synod/jobs/internal";
 import { defineMachine, FinalError, InvalidInput, QuotaExceeded } from "@synod/machines";
 import { RunCancelled, RunNotFound, StepTimeout } from "@synod/machines/internal";
-import { workflows } from "@synod/workflows/internal";
-import type { Run } from "@synod/workflows/internal/worker";
 import { describe, expect, expectTypeOf, test } from "vitest";
 import { z } from "zod";
-import { testCluster, type TestCluster } from "../src/testing/index.ts";
+import { workflows } from "../src/machine/workflows.ts";
+import type { Run } from "../src/worker/types.ts";
 
 const quiet = { onError: (): void => undefined };
 const hourMs = 3_600_000;

@@ -1,22 +1,22 @@
+import { encodeJson, readJson } from "@synod/machines/internal";
 import { addressOf, everyReplica, limits } from "@synod/protocol/internal";
+import { encodeAppend, encodeGet, encodePut, KeyValueMachine, readInteger, readOk, readValue } from "@synod/store";
+import type { ByteReader, ByteWriter } from "@synod/wire";
+import fc from "fast-check";
+import { expect, test, vi } from "vitest";
+import { newBank } from "../../machines/test/subjects.ts";
 import {
   addressRequest,
   encodeOpen,
   numberRead,
   QueryWriter,
-  Replica,
-  ReplyReader,
   RequestWriter,
-  SnapshotMismatch,
-} from "@synod/replica";
-import type { Reply } from "@synod/replica";
-import { encodeRead, isRead } from "@synod/replica/internal";
-import { encodeAppend, encodeGet, encodePut, KeyValueMachine, readInteger, readOk, readValue } from "@synod/store";
-import type { ByteReader, ByteWriter } from "@synod/wire";
-import fc from "fast-check";
-import { expect, test, vi } from "vitest";
-import { encodeJson, readJson } from "../src/internal.ts";
-import { newBank } from "./subjects.ts";
+  encodeRead,
+  isRead,
+} from "../src/entries.ts";
+import { SnapshotMismatch } from "../src/replica-snapshot.ts";
+import { Replica } from "../src/replica.ts";
+import { ReplyReader, type Reply } from "../src/replies.ts";
 
 const client = addressOf("client", 7);
 const reader = new ReplyReader();

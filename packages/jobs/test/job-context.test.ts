@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { expect, test } from "vitest";
-import { testCluster } from "../src/testing/index.ts";
+import { testCluster } from "@synod/client/testing";
 
 test("handlers, their listeners and onError see no caller's context", async () => {
   await using cluster = testCluster();

@@ -3,9 +3,11 @@
  * a restart from a snapshot. Otherwise a command would run on one node and be refused on another.
  */
 import { addressOf, limits } from "@synod/protocol";
-import { encodeOpen, Replica, ReplyReader, RequestWriter } from "@synod/replica";
 import { KeyValueMachine } from "@synod/store";
 import { expect, test } from "vitest";
+import { encodeOpen, RequestWriter } from "../src/entries.ts";
+import { Replica } from "../src/replica.ts";
+import { ReplyReader } from "../src/replies.ts";
 
 const client = addressOf("client", 3);
 const sender = { client, replyTo: 1 };

@@ -1,8 +1,8 @@
+import { testCluster } from "@synod/client/testing";
 import { defineMachine, FinalError } from "@synod/machines";
 import { RunCancelled } from "@synod/machines/internal";
-import type { Run } from "@synod/workflows/internal/worker";
 import { describe, expect, test } from "vitest";
-import { testCluster } from "../src/testing/index.ts";
+import type { Run } from "../src/worker/types.ts";
 
 const quiet = { onError: () => undefined };
 const forever = () => new Promise<never>(() => undefined);

@@ -1,9 +1,12 @@
-import { endOfList, type Turn, type TurnResult, Batches, Dispatcher } from "@synod/executor/internal";
 import { firstEntryOf, StoreWithMachines } from "@synod/node-state/internal";
 import { addressOf, type Request } from "@synod/protocol";
 import { encodeOpen, Replica, ReplyReader, RequestWriter } from "@synod/replica/internal";
 import { newStore } from "@synod/store/internal";
 import { expect, test } from "vitest";
+import { Batches } from "../src/dispatcher/batches.ts";
+import { Dispatcher } from "../src/dispatcher/dispatcher.ts";
+import { endOfList } from "../src/journal/items.ts";
+import type { Turn, TurnResult } from "../src/turn.ts";
 
 const sender = { client: addressOf("client", 7), replyTo: 1 };
 const nothing = { batch: new Uint8Array(0), answers: [], lacks: [], code: [], limitBytes: 0, notices: [] };

@@ -1,5 +1,5 @@
-import { reporterOf } from "@synod/jobs/internal/worker";
 import { expect, test, vi } from "vitest";
+import { reporterOf } from "../src/worker/handlers.ts";
 
 test("the warning about a handler is one line without control characters", async () => {
   using warn = vi.spyOn(process, "emitWarning").mockReturnValue();

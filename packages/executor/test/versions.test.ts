@@ -2,7 +2,7 @@
 import { defineMachine, type MachineDefinition } from "@synod/machines";
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { testCluster } from "../src/testing/index.ts";
+import { testCluster } from "@synod/client/testing";
 
 interface Log {
   entries: string[];

@@ -3,11 +3,13 @@
  * and replicas restart from snapshots at any point.
  */
 import { addressOf } from "@synod/protocol";
-import { encodeClose, encodeOpen, Replica, ReplyReader, RequestWriter } from "@synod/replica";
-import type { Reply, StateMachine } from "@synod/replica";
 import { ByteReader, ByteWriter, DecodeError } from "@synod/wire";
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import { encodeClose, encodeOpen, RequestWriter } from "../src/entries.ts";
+import type { StateMachine } from "../src/machine.ts";
+import { Replica } from "../src/replica.ts";
+import { ReplyReader, type Reply } from "../src/replies.ts";
 
 const client = addressOf("client", 3);
 

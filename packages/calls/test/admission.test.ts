@@ -1,5 +1,6 @@
-import { admit, afterEarlierSteps, Timeout } from "@synod/calls/internal";
 import { expect, test } from "vitest";
+import { admit, afterEarlierSteps } from "../src/admission.ts";
+import { Timeout } from "../src/errors.ts";
 
 test("a deadline from the environment counts as a number, because it is added to the time", () => {
   expect(admit({ deadlineMs: "5000" as never })).toBe(5000);

@@ -1,10 +1,10 @@
 /** The same programs run on Effect's in-memory engine and on Synod's, and must do the same. */
-import { workflowEngineLayer } from "@synod/workflows/internal/effect";
+import { testCluster } from "@synod/client/testing";
 import { Cause, Deferred, Effect, Exit, Layer, ManagedRuntime, Option, Schema } from "effect";
 import { TestClock } from "effect/testing";
 import { Activity, DurableClock, DurableDeferred, Workflow, WorkflowEngine } from "effect/workflow";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { testCluster } from "../src/testing/index.ts";
+import { workflowEngineLayer } from "../src/effect/engine.ts";
 
 class Declined extends Schema.TaggedError<Declined>()("Declined", { cents: Schema.BigInt }) {}
 

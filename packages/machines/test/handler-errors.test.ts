@@ -1,6 +1,6 @@
-import { textOf } from "@synod/machines/internal";
 import { Data, Effect } from "effect";
 import { expect, test } from "vitest";
+import { textOf } from "../src/error-text.ts";
 
 class Bounce extends Data.TaggedError("Bounce")<{ readonly code: number }> {}
 

@@ -1,8 +1,10 @@
 import { addressOf, limits } from "@synod/protocol";
-import { addressRequest, encodeOpen, QueryWriter, Replica, ReplyReader, RequestWriter } from "@synod/replica";
-import type { StateMachine } from "@synod/replica";
 import type { ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
+import { addressRequest, encodeOpen, QueryWriter, RequestWriter } from "../src/entries.ts";
+import type { StateMachine } from "../src/machine.ts";
+import { Replica } from "../src/replica.ts";
+import { ReplyReader } from "../src/replies.ts";
 
 const client = addressOf("client", 7);
 

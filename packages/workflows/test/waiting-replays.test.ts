@@ -1,5 +1,5 @@
-import { WaitingReplays } from "@synod/workflows/internal/worker";
 import { expect, test } from "vitest";
+import { WaitingReplays } from "../src/worker/waiting-replays.ts";
 
 test("the function of a waiting run is kept, but not across a restore, which may have changed its history", () => {
   let generation = 0;

@@ -1,9 +1,11 @@
 /** The rules of docs/jobs.md, for the commands that workers and instances send. */
-import { defaultJobSettings, newJob, queues, schedules } from "@synod/jobs/internal";
-import type { NewJob, Assignment, WorkerReport, JobPage } from "@synod/jobs/internal";
 import { queues as version1 } from "@synod/node-state/internal";
 import { describe, expect, test } from "vitest";
-import { oneExecutor } from "./one-executor.ts";
+import { oneExecutor } from "../../executor/test/one-executor.ts";
+import type { JobPage } from "../src/machine/job-lists.ts";
+import { defaultJobSettings, newJob, type NewJob } from "../src/machine/new-job.ts";
+import { queues, type Assignment, type WorkerReport } from "../src/machine/queues.ts";
+import { schedules } from "../src/machine/schedules.ts";
 
 const hourMs = 3_600_000;
 const queue = "mails";

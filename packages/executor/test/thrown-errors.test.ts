@@ -1,6 +1,6 @@
 import { defineMachine } from "@synod/machines";
 import { describe, expect, test } from "vitest";
-import { testCluster } from "../src/testing/index.ts";
+import { testCluster } from "@synod/client/testing";
 
 class Declined extends Error {
   readonly #reason: string;

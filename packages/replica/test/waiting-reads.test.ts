@@ -1,6 +1,9 @@
 import { addressOf } from "@synod/protocol";
-import { encodeOpen, QueryWriter, Replica, ReplyReader, RequestWriter, type StateMachine } from "@synod/replica";
 import { expect, test } from "vitest";
+import { encodeOpen, QueryWriter, RequestWriter } from "../src/entries.ts";
+import type { StateMachine } from "../src/machine.ts";
+import { Replica } from "../src/replica.ts";
+import { ReplyReader } from "../src/replies.ts";
 
 const reader = addressOf("client", 7);
 const writer = addressOf("client", 8);

@@ -1,5 +1,5 @@
-import { encodeRule, nextTime, type Rule } from "@synod/jobs/internal/worker";
 import { expect, test } from "vitest";
+import { encodeRule, nextTime, type Rule } from "../src/worker/rules.ts";
 
 const berlin = { cron: "30 2 * * *", timeZone: "Europe/Berlin" };
 
