@@ -47,11 +47,13 @@ test.each(pages)("%s quotes what there is", (page) => {
 /** The commands in pages that replay a known bug, with the hash if the page shows it. */
 const replays = pages.flatMap((page) => {
   const replay =
-    /(?:hash (\w{16}), again with\n\s*)?npx synod replay (\d+) --exhibit (\S+) --only ([\d,]+)(?: --people (\d+))?/g;
-  return [...readFileSync(join(root, page), "utf8").matchAll(replay)].map(([, hash, seed, name, only = "", people]) => {
-    const fewer = people === undefined ? {} : { people: Number(people) };
-    return { page, hash, name, options: { seed: Number(seed), only: only.split(",").map(Number), ...fewer } };
-  });
+    /(?:hash (\w{16}), again with\n\s*)?npx synod replay (\d+) --exhibit (\S+) --only ([\d,]+)(?: --clients (\d+))?/g;
+  return [...readFileSync(join(root, page), "utf8").matchAll(replay)].map(
+    ([, hash, seed, name, only = "", clients]) => {
+      const fewer = clients === undefined ? {} : { clients: Number(clients) };
+      return { page, hash, name, options: { seed: Number(seed), only: only.split(",").map(Number), ...fewer } };
+    },
+  );
 });
 
 test.each(replays)("$page finds $name again in seed $options.seed", ({ hash, name, options }) => {

@@ -109,7 +109,7 @@ describe("an invalid command line gives one line:", () => {
     ["check --faults jump,bogus", '(error) check: faults: there is no "jump" (did you mean clock-jump?)'],
     [
       "replay 1 --faults bogus",
-      '(error) replay: faults: there is no "bogus"; the groups are all, none, network, disk, process, people, liars, members, and the README of @synod/world has a table of all kinds',
+      '(error) replay: faults: there is no "bogus"; the groups are all, none, network, disk, process, clients, liars, members, and the README of @synod/world has a table of all kinds',
     ],
     ["check --faults all,none", "(error) check: faults: expected either none or other names, not both, got all, none"],
     [

@@ -17,8 +17,8 @@ export function filmSeed(which: SeedRun): Film {
   return filmViolation(which, executorOf(which)(optionsOf(which)).violation);
 }
 
-function optionsOf({ seed, only, people }: SeedRun): RunOptions {
-  return { seed, ...(only === undefined ? {} : { only }), ...(people === undefined ? {} : { people }) };
+function optionsOf({ seed, only, clients }: SeedRun): RunOptions {
+  return { seed, ...(only === undefined ? {} : { only }), ...(clients === undefined ? {} : { clients }) };
 }
 
 /** Runs a seed again, when its violation is known, and with it the messages that matter. */

@@ -1,14 +1,14 @@
 /**
  * A run of a seed as a link, of the kind that the playground takes:
  *
- *     seed/4/exhibit-lowest-value/only-5.6.7/people-2
+ *     seed/4/exhibit-lowest-value/only-5.6.7/clients-2
  */
 import { LinkError } from "@synod/stage/internal";
 import { usualProtocol, type SeedRun, type Target } from "./seeds.ts";
 
 export const isSeedLink = (text: string): boolean => /^([^#]*#)?seed\//.test(text.trim());
 
-export function writeSeedLink({ seed, target, nodes, liars, length, faults, only, people }: SeedRun): string {
+export function writeSeedLink({ seed, target, nodes, liars, length, faults, only, clients }: SeedRun): string {
   const parts: readonly (readonly [name: string, value: string | number | undefined])[] = [
     [target.kind, target.name],
     ["nodes", nodes],
@@ -16,7 +16,7 @@ export function writeSeedLink({ seed, target, nodes, liars, length, faults, only
     ["length", length],
     ["faults", faults?.join(".")],
     ["only", only?.length === 0 ? "none" : only?.join(".")],
-    ["people", people],
+    ["clients", clients],
   ];
   const given = parts.flatMap(([name, value]) => (value === undefined ? [] : [`${name}-${value}`]));
   return ["seed", seed, ...given].join("/");
@@ -33,9 +33,9 @@ export function readSeedLink(text: string): SeedRun {
   const options = new Map<string, string>();
   for (const part of parts) {
     const [, name = "", value = ""] =
-      /^(protocol|exhibit|nodes|liars|length|faults|only|people)-([a-z0-9.-]{1,400})$/.exec(part) ?? [];
+      /^(protocol|exhibit|nodes|liars|length|faults|only|clients)-([a-z0-9.-]{1,400})$/.exec(part) ?? [];
     if (name === "")
-      throw new LinkError(`expected a part such as only-3.5 or people-2, got ${JSON.stringify(part.slice(0, 80))}`);
+      throw new LinkError(`expected a part such as only-3.5 or clients-2, got ${JSON.stringify(part.slice(0, 80))}`);
     if (name === "protocol" || name === "exhibit") target = { kind: name, name: value };
     else options.set(name, value);
   }
@@ -46,7 +46,7 @@ export function readSeedLink(text: string): SeedRun {
   const only = options.get("only");
   return {
     ...{ seed: wholeNumber("seed", seed), target },
-    ...{ nodes: numberOf("nodes"), liars: numberOf("liars"), length: numberOf("length"), people: numberOf("people") },
+    ...{ nodes: numberOf("nodes"), liars: numberOf("liars"), length: numberOf("length"), clients: numberOf("clients") },
     faults: options.get("faults")?.split("."),
     only: only === "none" ? [] : only?.split(".").map((index) => wholeNumber("only", index)),
   };

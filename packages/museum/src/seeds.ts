@@ -29,7 +29,7 @@ export interface SeedRun extends SeedOptions {
   readonly seed: number;
   /** Indexes of the faults that strike; all when it is not given. */
   readonly only: readonly number[] | undefined;
-  readonly people: number | undefined;
+  readonly clients: number | undefined;
 }
 
 /**

@@ -69,7 +69,7 @@ describe("replay", () => {
   });
 
   test("can leave out faults and clients", async () => {
-    const expected = simulate({ protocol: "basic", seed: 7, only: [], people: 1 });
+    const expected = simulate({ protocol: "basic", seed: 7, only: [], clients: 1 });
     const { stdout } = await runHere([
       "replay",
       "7",
@@ -77,7 +77,7 @@ describe("replay", () => {
       "basic",
       "--only",
       "none",
-      "--people",
+      "--clients",
       "1",
       "--json",
     ]);

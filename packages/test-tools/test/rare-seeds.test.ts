@@ -18,6 +18,6 @@ test("a variant has the cluster and the faults of its seed, and a different cour
   const variant = simulate({ ...options, seed: 3 + 2 ** 41 });
   const planned = ({ schedule }: typeof run) => schedule.map(({ name, at }) => ({ name, at }));
   expect(planned(variant)).toEqual(planned(run));
-  expect(variant.people).toBe(run.people);
+  expect(variant.clients).toBe(run.clients);
   expect(variant.hash).not.toBe(run.hash);
 });

@@ -224,7 +224,7 @@ export interface Cast<Message, Entry extends Message, Delivery> {
   readonly plannedFaults?: readonly Omit<Fault, "index">[];
   /** Faults that wait for a situation of this run. Each happens only if the run may have its kind. */
   readonly aimedFaults?: readonly Omit<Fault, "index">[];
-  readonly people: number;
+  readonly clients: number;
   /** The node near which a client is, so that partitions affect both. By default, clients reach all nodes. */
   siteOf?(client: Address): number;
   newRole(role: NodeRole, node: number, life: Life): RoleMachine<Message, Entry, Delivery>;

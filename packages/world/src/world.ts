@@ -67,7 +67,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
   readonly reach: Reach;
   readonly history: History;
   readonly bytes: UnchangedBytes;
-  readonly people: readonly Caller<Message>[];
+  readonly callers: readonly Caller<Message>[];
   readonly administrator: Administration | undefined;
   readonly #options: WorldOptions<Message, Entry, Delivery>;
   readonly #codec: Codec<Message>;
@@ -119,12 +119,12 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
     });
     this.#later = new Set(cast.laterNodes);
     for (const node of [...cast.nodes, ...this.#later]) this.#addNode(node);
-    const people = Array.from({ length: cast.people }, () =>
+    const clients = Array.from({ length: cast.clients }, () =>
       this.#addCaller((surroundings) => cast.newCaller(surroundings)),
     );
     const administrator = this.#addAdministrator();
     this.administrator = administrator;
-    this.people = administrator === undefined ? people : [...people, administrator];
+    this.callers = administrator === undefined ? clients : [...clients, administrator];
   }
 
   get victims(): ReadonlyMap<number, Victim> {
@@ -168,7 +168,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
 
   begin(): void {
     for (const process of this.#processes.values()) process.start();
-    for (const caller of this.people) caller.begin();
+    for (const caller of this.callers) caller.begin();
   }
 
   /** Restarts all nodes that can return, and stops those that are lost. The faults have already ended. */
@@ -181,7 +181,7 @@ export class World<Message extends { readonly kind: string }, Entry extends Mess
       else victim.restart();
     }
     Object.assign(this.manners, usualBehaviour);
-    for (const caller of this.people) caller.finish();
+    for (const caller of this.callers) caller.finish();
   }
 
   readonly #route = (address: Address): Endpoint => {

@@ -39,7 +39,7 @@ test("seed 113, with late messages of a leader: its reads waited for a slot that
       trigger: { reached: "leaders-replaced", after: 42_000, part: "leader" },
     },
   ];
-  const options = { nodes: 3, seconds: 3, people: 3, membersChange: true, cornerCases: true, locksAndWatches: false };
+  const options = { nodes: 3, seconds: 3, clients: 3, membersChange: true, cornerCases: true, locksAndWatches: false };
   expect(simulate({ ...asFound, ...options, seed: 113, schedule }).violation).toBeUndefined();
 });
 
@@ -126,7 +126,7 @@ test("seed 1799124187347 of peers: the checker blamed a founder on an old copy, 
 });
 
 test("seed 1799124197000 of byzantine: a liar kept an acceptor one ballot ahead of the others", () => {
-  const run = { protocol: "byzantine", seed: 1799124197000, nodes: 4, only: [0, 1, 3, 4, 7, 12], people: 5 };
+  const run = { protocol: "byzantine", seed: 1799124197000, nodes: 4, only: [0, 1, 3, 4, 7, 12], clients: 5 };
   const { violation, reached } = simulate(run);
   expect(violation).toBeUndefined();
   expect(reached["new-views"]).toBeGreaterThan(0);
@@ -139,7 +139,7 @@ test("seed 1799125843352 of fast: a slow phase 1 used up the time of each classi
 });
 
 test("seed 1799125874054 of generalized: a learner that did not hear the leader never caught up", () => {
-  const run = { protocol: "generalized", seed: 1799125874054, seconds: 8, only: [1], people: 1 };
+  const run = { protocol: "generalized", seed: 1799125874054, seconds: 8, only: [1], clients: 1 };
   const { violation, reached } = simulate(run);
   expect(violation).toBeUndefined();
   expect(reached["lasting-partitions"]).toBe(1);

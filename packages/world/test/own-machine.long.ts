@@ -195,7 +195,7 @@ describe("bad options are refused by name:", () => {
       RangeError,
     ],
     ["seconds: expected an integer from 1 to 600, got 0", { seed: 1, seconds: 0 }, RangeError],
-    ["people: expected a safe integer from 1, got 0", { seed: 1, people: 0 }, RangeError],
+    ["clients: expected a safe integer from 1, got 0", { seed: 1, clients: 0 }, RangeError],
     ["only: expected a safe integer from 0, got -2", { seed: 1, only: [-2] }, RangeError],
     ["only: this seed has", { seed: 1, only: [0, 99_999] }, RangeError],
     ['faults: there is no "gremlins"; the groups are all, none', { seed: 1, faults: ["gremlins"] }, RangeError],

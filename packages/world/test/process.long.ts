@@ -176,7 +176,7 @@ describe("clocks", () => {
       const { processes } = small.victim(small.leader());
       for (const { pace } of processes.values()) pace.tickMicroseconds = tickMicroseconds;
       // Without clients the commit point stays, and heartbeats come by the clock alone.
-      for (const caller of small.world.people) caller.finish();
+      for (const caller of small.world.callers) caller.finish();
       small.pass(second);
       return heartbeatsIn(small, 4 * second);
     });
@@ -218,7 +218,7 @@ describe("clocks", () => {
 
   test("a clock that jumps back stops for that time, and continues", () => {
     const small = newSmallWorld();
-    for (const caller of small.world.people) caller.finish();
+    for (const caller of small.world.callers) caller.finish();
     small.pass(second);
     small.begin(faultOf("clock-jump", { nodes: [small.leader()], amount: -10 }));
     const leader = small.leader();

@@ -18,7 +18,7 @@ const options: RunOptions = {
   seed: 1,
   nodes: 3,
   seconds: 2,
-  people: 2,
+  clients: 2,
   membersChange: true,
   cornerCases: false,
   schedule,

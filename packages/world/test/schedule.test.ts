@@ -67,11 +67,11 @@ test("faults are requested by name or group, and an unknown name is refused with
   expect(names()).toEqual([]);
   expect(names("none")).toEqual([]);
   expect(names("all")).toEqual(usualFaults);
-  expect(names("loss", "people", "loss")).toEqual([
+  expect(names("loss", "clients", "loss")).toEqual([
     "loss",
-    ...faultKinds.filter(({ group }) => group === "people").map(({ name }) => name),
+    ...faultKinds.filter(({ group }) => group === "clients").map(({ name }) => name),
   ]);
-  for (const group of ["network", "process", "people"]) expect(names(group).length).toBeGreaterThan(3);
+  for (const group of ["network", "process", "clients"]) expect(names(group).length).toBeGreaterThan(3);
   for (const kind of faultKinds) expect(names(kind.name)).toEqual([kind.name]);
   expect(() => names("los")).toThrow(RangeError);
   expect(() => names("los")).toThrow('faults: there is no "los" (did you mean loss?)');

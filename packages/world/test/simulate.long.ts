@@ -36,7 +36,7 @@ test("faults of disks and processes affect only nodes that have started, also if
 });
 
 test("the history of a run can be stored as JSON lines, and checked again", () => {
-  const { history, violation } = simulate({ seed: 3, faults: ["people"] });
+  const { history, violation } = simulate({ seed: 3, faults: ["clients"] });
   expect(violation).toBeUndefined();
   expect(history.length).toBeGreaterThan(20);
   const read = readHistory(writeHistory(history));

@@ -21,7 +21,7 @@ test("an idle process sleeps like a real thread, and its role learns how many ti
         },
       })),
   });
-  for (const caller of small.world.people) caller.finish();
+  for (const caller of small.world.callers) caller.finish();
   small.pass(2 * second);
   const before = { ...seen };
   small.pass(second);

@@ -121,7 +121,7 @@ const namedBeforeDurable: Exhibit = {
 };
 
 /** One client with large values. Segments soon become full and are removed, and then nothing happens for a while. */
-export const quiet: Omit<RunOptions, "seed"> = { faults: ["cluster-crash"], people: 1, workload: wideWorkload };
+export const quiet: Omit<RunOptions, "seed"> = { faults: ["cluster-crash"], clients: 1, workload: wideWorkload };
 
 const checkpointWithoutPromise: Exhibit = {
   name: "checkpoint-without-promise",

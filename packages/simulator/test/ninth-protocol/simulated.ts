@@ -51,7 +51,7 @@ function castOf(setting: Setting, { spareNodes, learner }: UnanimousParts): Cast
     rolesOf,
     spareNodes,
     progressTicks: 3000,
-    people: randomness.integer(2, 4),
+    clients: randomness.integer(2, 4),
     segmentBytes: randomness.pick([128, 65_536]),
     model: decreeModel,
     watcher,

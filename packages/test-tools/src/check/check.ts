@@ -84,7 +84,7 @@ const conclude = Effect.fnUntraced(function* (
     },
   );
   const only = finding.faults.map(({ index }) => index);
-  const smallest = { ...options, seed, only, people: finding.people };
+  const smallest = { ...options, seed, only, clients: finding.clients };
   const report = reportOf(settings, pool.threads, searched, [violationOf(seed, finding, replayCommand(smallest))]);
   yield* print(json ? JSON.stringify(report) : showFinding(report, failed, finding, smallest));
   return yield* new RuleBroken();
@@ -126,16 +126,16 @@ function unshrunk(
   { nodes, liars, length, faults }: CheckSettings,
   { target, seed, violation, hash, schedule }: Failed,
 ): ViolationReport {
-  const replay = replayCommand({ target, nodes, liars, length, faults, seed, only: undefined, people: undefined });
+  const replay = replayCommand({ target, nodes, liars, length, faults, seed, only: undefined, clients: undefined });
   return { seed, ...brokenRule(violation), schedule, hash, replay };
 }
 
-function violationOf(seed: number, { violation, faults, people, hash }: Finding, replay: string): ViolationReport {
+function violationOf(seed: number, { violation, faults, clients, hash }: Finding, replay: string): ViolationReport {
   return {
     seed,
     ...brokenRule(violation),
     schedule: faults,
-    ...(people === undefined ? {} : { people }),
+    ...(clients === undefined ? {} : { clients }),
     hash,
     replay,
   };

@@ -87,7 +87,7 @@ const replayCommand = Command.make(
     length: flags.length,
     faults: flags.faults,
     only: flags.only,
-    people: flags.people,
+    clients: flags.clients,
     messages: Flag.Boolean("messages").pipe(
       Flag.withDescription("Print each message as it is sent"),
       Flag.withDefault(false),
@@ -116,7 +116,7 @@ const replayCommand = Command.make(
             length: Option.getOrUndefined(given.length),
             faults: Option.getOrUndefined(given.faults),
             only: Option.getOrUndefined(given.only),
-            people: Option.getOrUndefined(given.people),
+            clients: Option.getOrUndefined(given.clients),
             messages: given.messages,
             history: Option.getOrUndefined(given.history),
             json: given.json,

@@ -114,7 +114,7 @@ export const only = Flag.String("only").pipe(
   Flag.optional,
 );
 
-export const people = wholeNumber("people", 1, 1000).pipe(
+export const clients = wholeNumber("clients", 1, 1000).pipe(
   Flag.withDescription("At most this many clients. Default: the seed chooses"),
   Flag.optional,
 );

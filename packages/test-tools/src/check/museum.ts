@@ -94,7 +94,7 @@ function caughtOf(reports: readonly ExhibitReport[]): number {
 function reportOf({ name, title, simulation, options: chosen }: Exhibit, { visit, acquittal }: Visited): ExhibitReport {
   const { caught, seeds, checker, message } = visit;
   const options = { target: { kind: "exhibit", name }, nodes: undefined, faults: undefined } as const;
-  const run = { ...options, seed: seeds, only: undefined, people: undefined };
+  const run = { ...options, seed: seeds, only: undefined, clients: undefined };
   return {
     name,
     protocol: simulation.name,

@@ -1,7 +1,7 @@
 /** The commands that repeat a run or show it in the playground. */
 import { usualProtocol, writeSeedLink, type SeedRun } from "@synod/museum/internal";
 
-export function replayCommand({ seed, target, nodes, liars, length, faults, only, people }: SeedRun): string {
+export function replayCommand({ seed, target, nodes, liars, length, faults, only, clients }: SeedRun): string {
   const isUsual = target.kind === "protocol" && target.name === usualProtocol;
   const flags: readonly (readonly [name: string, value: string | number | undefined])[] = [
     [target.kind, isUsual ? undefined : target.name],
@@ -10,7 +10,7 @@ export function replayCommand({ seed, target, nodes, liars, length, faults, only
     ["length", length],
     ["faults", faults?.join(",")],
     ["only", only?.join(",") === "" ? "none" : only?.join(",")],
-    ["people", people],
+    ["clients", clients],
   ];
   const given = flags.flatMap(([name, value]) => (value === undefined ? [] : [`--${name} ${value}`]));
   return ["npx synod replay", seed, ...given].join(" ");

@@ -40,13 +40,13 @@ export interface ReplayReport {
 export const replay = Effect.fnUntraced(function* (
   settings: ReplaySettings,
 ): Effect.fn.Return<void, ProgramError | ReaderGone | RuleBroken> {
-  const { seed, only, people, target, history, json } = settings;
+  const { seed, only, clients, target, history, json } = settings;
   const messages: TracedMessage[] = [];
   const run = yield* attempt("replay", () =>
     executorOf(settings)({
       seed,
       ...(only === undefined ? {} : { only }),
-      ...(people === undefined ? {} : { people }),
+      ...(clients === undefined ? {} : { clients }),
       ...(settings.messages ? watchMessages((message) => void messages.push(message)) : {}),
     }),
   );

@@ -42,7 +42,7 @@ export interface ViolationReport extends BrokenRule {
    */
   readonly schedule: readonly Fault[];
   /** The number of clients, if fewer are enough than the seed has. */
-  readonly people?: number;
+  readonly clients?: number;
   /** The hash of the run with these faults and clients. */
   readonly hash: string;
   /** The command that repeats the run. */

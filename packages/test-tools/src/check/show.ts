@@ -109,8 +109,8 @@ export function count(number: number): string {
 }
 
 export function showFinding(report: CheckReport, { seed, schedule }: Failed, finding: Finding, run: SeedRun): string {
-  const { violation, faults, people, runs, ending, endingWords, hash } = finding;
-  const fewer = people === undefined ? "" : ` and ${people} ${people === 1 ? "client" : "clients"}`;
+  const { violation, faults, clients, runs, ending, endingWords, hash } = finding;
+  const fewer = clients === undefined ? "" : ` and ${clients} ${clients === 1 ? "client" : "clients"}`;
   return [
     `${isWorkflows(run.target) ? run.target.name : targetOf(report)}, seed ${seed}, the first that fails of ${count(report.seeds)}: ${violation.checker}`,
     "",

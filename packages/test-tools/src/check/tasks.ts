@@ -68,7 +68,7 @@ export interface Finding {
   /** The faults that had an effect. */
   readonly faults: readonly Fault[];
   /** The number of clients; undefined for as many as the seed has. */
-  readonly people: number | undefined;
+  readonly clients: number | undefined;
   /** The number of runs that were needed to find it. */
   readonly runs: number;
   /** The messages that explain the violation, or the last ones. */
@@ -127,7 +127,7 @@ export const tasks: { readonly [Kind in TaskKind]: Perform<Kind> } = {
       hash: run.hash,
       simulatedSeconds: run.simulatedSeconds,
       faults: run.schedule,
-      people: smallest.people,
+      clients: smallest.clients,
       runs,
       ending: ending.trace(run),
       endingWords: ending.words,
@@ -151,7 +151,7 @@ async function runSeed(task: SeedTask): Promise<Run> {
     return await executorOf(task)({ seed: task.seed });
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    const replay = replayCommand({ ...task, only: undefined, people: undefined });
+    const replay = replayCommand({ ...task, only: undefined, clients: undefined });
     throw new Error(`seed ${task.seed}: ${reason}; again with ${replay}`, { cause });
   }
 }

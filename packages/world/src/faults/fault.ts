@@ -54,7 +54,7 @@ export interface Fault {
   readonly lasting?: true;
 }
 
-export type FaultGroup = "network" | "disk" | "process" | "people" | "liars" | "members";
+export type FaultGroup = "network" | "disk" | "process" | "clients" | "liars" | "members";
 
 /** The part of a fault that its kind draws. */
 export type Drawn = Pick<Fault, "microseconds" | "nodes" | "amount">;

@@ -7,14 +7,14 @@ import { nearest } from "./nearest.ts";
 import { lieFaults } from "./lies.ts";
 import { memberFaults } from "./members.ts";
 import { networkFaults } from "./network.ts";
-import { peopleFaults } from "./people.ts";
+import { clientsFaults } from "./clients.ts";
 import { processFaults } from "./process.ts";
 
 export const faultKinds: readonly FaultKind[] = [
   ...networkFaults,
   ...diskFaults,
   ...processFaults,
-  ...peopleFaults,
+  ...clientsFaults,
   ...lieFaults,
   ...memberFaults,
 ];
@@ -27,7 +27,7 @@ const usualKinds = faultKinds.filter(
 export const usualFaults: readonly string[] = usualKinds.map(({ name }) => name);
 
 /** The names of groups of faults. A group contains its usual kinds, or all if it has no usual ones. */
-export const faultGroups = ["all", "none", "network", "disk", "process", "people", "liars", "members"] as const;
+export const faultGroups = ["all", "none", "network", "disk", "process", "clients", "liars", "members"] as const;
 
 /**
  * The kinds for names of kinds and groups, each once.

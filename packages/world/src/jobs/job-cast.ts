@@ -58,7 +58,7 @@ export function jobCast(
   let made = 0;
   return {
     ...cast,
-    people: 2 + randomness.integer(2, 3),
+    clients: 2 + randomness.integer(2, 3),
     // A run that is shrunk to one client has an instance, because no job would end without one.
     newCaller(surroundings) {
       const options = { ...shared, surroundings, askReplica: surroundings.send };

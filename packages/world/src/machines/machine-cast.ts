@@ -117,11 +117,11 @@ function castOf<Machine extends MachineDefinition>(
   let made = 0;
   return {
     ...cast,
-    people: cast.people + randomness.integer(0, 2),
+    clients: cast.clients + randomness.integer(0, 2),
     plannedFaults: upgrades.flatMap((upgrade) => upgrade.restarts()),
     aimedFaults: depositions.faults(),
     newCaller(surroundings) {
-      if (++made <= cast.people) return aborts.endingWith(cast.newCaller(surroundings));
+      if (++made <= cast.clients) return aborts.endingWith(cast.newCaller(surroundings));
       const options = {
         surroundings,
         access: accessOf(members, setting),

@@ -75,7 +75,7 @@ function runPeers(replaced: Partial<PeerParts>, options: RunOptions): Run {
   if (course.violation === undefined) comeToRest(operator, course);
   return {
     ...{ protocol: name, seed, hash: peers.fingerprint.toString(), events: peers.events, schedule },
-    ...{ simulatedSeconds: clock.now / microsecondsPerSecond, violation: course.violation, people: 0, history: [] },
+    ...{ simulatedSeconds: clock.now / microsecondsPerSecond, violation: course.violation, clients: 0, history: [] },
     ...{ faults: faults.counts(), reached: course.reached.counts() },
   };
 }

@@ -16,7 +16,7 @@ const lookedAtTicks = 5;
 
 /** The participants that must finish. */
 export interface Restless {
-  readonly people: readonly Pick<Caller<never>, "satisfied" | "waitsFor">[];
+  readonly callers: readonly Pick<Caller<never>, "satisfied" | "waitsFor">[];
   /** The nodes, by number. */
   readonly victims: ReadonlyMap<number, { readonly disk: { readonly isStalled: boolean } }>;
   isDue(address: Address): boolean;
@@ -50,7 +50,7 @@ function restless<Message, Entry extends Message, Delivery>(
   world: Restless,
   cast: Cast<Message, Entry, Delivery>,
 ): string | undefined {
-  const waiting = world.people.find(({ satisfied }) => !satisfied);
+  const waiting = world.callers.find(({ satisfied }) => !satisfied);
   if (waiting !== undefined) return waiting.waitsFor ?? "a client waits for its answer";
   const isStalled = (node: number): boolean => world.victims.get(node)?.disk.isStalled === true;
   const leader = cast.leader?.() ?? 0;

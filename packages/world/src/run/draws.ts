@@ -81,7 +81,7 @@ function drawMemberChanges(randomness: Randomness, { faults, membersChange }: Ru
 export function drawCast<Message extends { readonly kind: string }, Entry extends Message, Delivery>(
   randomness: Randomness,
   protocol: SimulatedProtocol<Message, Entry, Delivery>,
-  { nodes, liars, people: most, machine, workload, locksAndWatches, leasesAndTransactions, earlierStore }: RunOptions,
+  { nodes, liars, clients: most, machine, workload, locksAndWatches, leasesAndTransactions, earlierStore }: RunOptions,
   { clock, report, reached }: Course,
   { changes, ...aims }: Aims,
 ): Cast<Message, Entry, Delivery> {
@@ -91,7 +91,7 @@ export function drawCast<Message extends { readonly kind: string }, Entry extend
     membersChange: changes !== undefined,
     ...{ report, reached, now: () => clock.now },
   });
-  return { ...cast, people: Math.min(cast.people, most ?? cast.people) };
+  return { ...cast, clients: Math.min(cast.clients, most ?? cast.clients) };
 }
 
 export function drawMachines(whole: Randomness, { longValues, separateNodes }: Aims): Machines {

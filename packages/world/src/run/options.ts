@@ -50,7 +50,7 @@ export interface RunOptions {
   /** The indices of the faults that may happen. For runs that were reduced. */
   readonly only?: readonly number[];
   /** The highest number of clients; by default the seed decides. */
-  readonly people?: number;
+  readonly clients?: number;
   /** Called for each message that a role or a client sends. */
   readonly sent?: (at: number, from: Address, to: Address, message: { readonly kind: string }) => void;
   /** Called when a process starts or ends. */
@@ -78,7 +78,7 @@ export const optionNames: readonly string[] = Object.keys({
   workload: true,
   schedule: true,
   only: true,
-  people: true,
+  clients: true,
   sent: true,
   lived: true,
 } satisfies Record<keyof RunOptions, true>);
@@ -99,12 +99,12 @@ export function checkOptions(options: RunOptions, protocol: Able): RunOptions {
       `${unknown.join(", ")}: no option; there are ${optionNames.join(", ")}, and of simulate also protocol`,
     );
   }
-  const { seed, nodes, liars, seconds, faults, machine, workload, schedule, only, people, sent, lived } = options;
+  const { seed, nodes, liars, seconds, faults, machine, workload, schedule, only, clients, sent, lived } = options;
   requireInteger("seed", seed, 0, Number.MAX_SAFE_INTEGER);
   if (nodes !== undefined) requireInteger("nodes", nodes, 1, maxAcceptors);
   if (liars !== undefined) requireLiars(liars, nodes, protocol);
   if (seconds !== undefined) requireInteger("seconds", seconds, 1, mostSeconds);
-  if (people !== undefined) requireInteger("people", people, 1, Number.MAX_SAFE_INTEGER);
+  if (clients !== undefined) requireInteger("clients", clients, 1, Number.MAX_SAFE_INTEGER);
   if (faults !== undefined) resolveFaults(requireArray("faults", faults));
   requireArray("schedule", schedule ?? []);
   for (const index of requireArray("only", only ?? [])) requireInteger("only", index, 0, Number.MAX_SAFE_INTEGER);

@@ -36,7 +36,7 @@ export interface Run {
    */
   readonly schedule: readonly Fault[];
   /** The number of clients. */
-  readonly people: number;
+  readonly clients: number;
   /** The requests and answers of the clients. */
   readonly history: readonly HistoryEvent[];
 }
@@ -106,7 +106,7 @@ export function* stretchesOf<Message extends { readonly kind: string }, Entry ex
     reached: reached.counts(),
     violation: course.violation,
     schedule: schedule.filter(({ index }) => only?.includes(index) !== false),
-    people: cast.people,
+    clients: cast.clients,
     history: world.history.events,
   };
 }

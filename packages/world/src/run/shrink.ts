@@ -103,7 +103,7 @@ class Shrinker {
 
   /** Returns whether fewer clients are enough. */
   *dropClients(): Trials<boolean> {
-    for (let people = 1; people < this.#run.people; people++) if (yield* this.#keeps({ people })) return true;
+    for (let clients = 1; clients < this.#run.clients; clients++) if (yield* this.#keeps({ clients })) return true;
     return false;
   }
 

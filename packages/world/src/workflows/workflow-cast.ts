@@ -51,7 +51,7 @@ export function workflowCast(setting: Setting, { machines = [], Runner = Workflo
   let made = 0;
   return {
     ...cast,
-    people: 1 + setting.randomness.stream("workflow-cast").integer(2, 3),
+    clients: 1 + setting.randomness.stream("workflow-cast").integer(2, 3),
     newCaller(surroundings) {
       const options = { ...shared, surroundings, askReplica: surroundings.send };
       return ++made === 2 ? new Starter(options) : aborts.endingWith(new WorkflowInstance({ ...options, ...service }));

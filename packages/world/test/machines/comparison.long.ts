@@ -88,7 +88,7 @@ describe("if two of three are damaged in different ways", () => {
     const { violation, ends } = run({
       seed,
       seconds: 12,
-      people: 1,
+      clients: 1,
       damages,
       trust,
       schedule: stops(...restart(4), ...restart(10)),
@@ -102,7 +102,7 @@ describe("if two of three are damaged in different ways", () => {
   test.each(seeds(4))("the others wait for a trusted node that is behind and starts later, seed %i", (seed) => {
     const trust = { node: 2, from: 4, until: 8 };
     const schedule = stops([[1, 3], 4, 4.1], [[2], 3.5, 7]);
-    const { violation, ends, alarms } = run({ seed, seconds: 10, people: 1, damages, trust, schedule });
+    const { violation, ends, alarms } = run({ seed, seconds: 10, clients: 1, damages, trust, schedule });
     expect({ violation, ends }).toMatchObject({
       violation: undefined,
       ends: Array(3).fill({ mark: 2, answers: true }),
@@ -112,7 +112,7 @@ describe("if two of three are damaged in different ways", () => {
 
   test("a trusted node that does not exist is refused", () => {
     const trust = { node: 7, from: 4, until: 5 };
-    const { ends, alarms } = run({ seed: 1, seconds: 5, people: 1, damages, trust, schedule: stops(...restart(4)) });
+    const { ends, alarms } = run({ seed: 1, seconds: 5, clients: 1, damages, trust, schedule: stops(...restart(4)) });
     expect(ends.filter(({ answers }) => answers)).toEqual([]);
     expect(alarms.at(-1)).toContain("SYNOD_TRUST_NODE is 7, but the nodes with a replica are 1, 2, 3");
   });

@@ -3,7 +3,7 @@ import { drawSequence, type TracedMessage } from "@synod/stage";
 import { Ending, type Run, type Violation } from "../../src/internal.ts";
 
 function runWith(violation: Violation): Run {
-  const counts = { events: 0, simulatedSeconds: 9, faults: {}, reached: {}, people: 1, history: [] };
+  const counts = { events: 0, simulatedSeconds: 9, faults: {}, reached: {}, clients: 1, history: [] };
   const schedule = [{ index: 0, name: "node-crash", at: 15, microseconds: 20, nodes: [2], amount: 0 }];
   return { protocol: "none", seed: 1, hash: "", ...counts, violation, schedule };
 }

@@ -27,7 +27,7 @@ test("a lasting fault has no end in the drawing", () => {
     reached: {},
     violation: undefined,
     schedule,
-    people: 1,
+    clients: 1,
     history: [],
   };
   expect(new Ending().trace(run).notes).toEqual([

@@ -9,7 +9,7 @@ import { newMultiProtocol } from "../../src/protocols/multi/multi.ts";
  * Executes imitated runs. `breaks` returns the checker that finds a violation with these faults and clients. The last fault
  * lasts until the end.
  */
-function executorOf(breaks: (faults: ReadonlySet<number>, people: number) => string | undefined) {
+function executorOf(breaks: (faults: ReadonlySet<number>, clients: number) => string | undefined) {
   const schedule: readonly Fault[] = Array.from({ length: 40 }, (_, index) => ({
     index,
     name: "loss",
@@ -20,21 +20,21 @@ function executorOf(breaks: (faults: ReadonlySet<number>, people: number) => str
     ...(index === 39 ? { lasting: true } : {}),
   }));
   let runs = 0;
-  const execute = ({ seed, only, people = 5 }: RunOptions): Run => {
+  const execute = ({ seed, only, clients = 5 }: RunOptions): Run => {
     runs += 1;
     const struck = schedule.filter(({ index }) => only?.includes(index) !== false).map(({ index }) => index);
-    const checker = breaks(new Set(struck), people);
+    const checker = breaks(new Set(struck), clients);
     return {
       protocol: "none",
       seed,
-      hash: `${struck.join()} ${people}`,
+      hash: `${struck.join()} ${clients}`,
       events: 1,
       simulatedSeconds: 1,
       faults: {},
       reached: {},
       violation: checker === undefined ? undefined : { checker, message: "broken", at: 30_000 },
       schedule: schedule.filter(({ index }) => struck.includes(index)),
-      people,
+      clients,
       history: [],
     };
   };
@@ -42,11 +42,11 @@ function executorOf(breaks: (faults: ReadonlySet<number>, people: number) => str
 }
 
 test("shrinking leaves only the faults and clients that cause the violation", () => {
-  const { execute, runs } = executorOf((faults, people) =>
-    faults.has(3) && faults.has(17) && people >= 2 ? "p2c" : undefined,
+  const { execute, runs } = executorOf((faults, clients) =>
+    faults.has(3) && faults.has(17) && clients >= 2 ? "p2c" : undefined,
   );
   const shrunk = shrink(execute, { seed: 9, nodes: 3 });
-  expect(shrunk.options).toEqual({ seed: 9, nodes: 3, only: [3, 17], people: 2 });
+  expect(shrunk.options).toEqual({ seed: 9, nodes: 3, only: [3, 17], clients: 2 });
   expect(shrunk.run.hash).toBe("3,17 2");
   expect(shrunk.runs).toBe(runs());
   expect(runs()).toBeLessThan(100);
@@ -54,7 +54,7 @@ test("shrinking leaves only the faults and clients that cause the violation", ()
 
 test("shrinking leaves no faults if the violation needs none", () => {
   const { execute } = executorOf(() => "p2c");
-  expect(shrink(execute, { seed: 1 }).options).toEqual({ seed: 1, only: [], people: 1 });
+  expect(shrink(execute, { seed: 1 }).options).toEqual({ seed: 1, only: [], clients: 1 });
 });
 
 test("shrinking keeps a lasting fault that causes the violation, even if it begins later", () => {

@@ -62,19 +62,19 @@ function castOf({ randomness, nodes: given, report, reached }: Setting, parts: B
   const quorums = parts.quorums(sound);
   const asked = new AskedValues();
   const consensus = new ConsensusChecker(sound, report, asked);
-  const people = randomness.integer(2, 5);
+  const clients = randomness.integer(2, 5);
   const learners = nodes.map((node) => addressOf("learner", node));
   const learning = drawLearning(randomness, learners);
   // In some runs, all proposers pass requests on to one of them, which then must not be lost.
   const distinguished = randomness.chance(0.2) ? randomness.pick(nodes) : undefined;
-  const clients = Array.from({ length: people }, (_, index) => callerAddress(index));
+  const addresses = Array.from({ length: clients }, (_, index) => callerAddress(index));
   const watcher = new BasicWatcher(consensus, asked, reached);
   return {
     nodes,
     rolesOf: () => roles,
     spareNodes: distinguished === undefined ? count - Math.max(sound.phase1, sound.phase2) : 0,
     progressTicks: 3000,
-    people,
+    clients,
     segmentBytes: randomness.pick([128, 512, 65_536]),
     model: decreeModel,
     watcher,
@@ -96,7 +96,7 @@ function castOf({ randomness, nodes: given, report, reached }: Setting, parts: B
             quorums,
             proposers: count,
             tells: basic.toldByLearner(learning, learners, address),
-            clients,
+            clients: addresses,
             retryTicks,
           });
         default:

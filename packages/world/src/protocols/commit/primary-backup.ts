@@ -53,7 +53,7 @@ function castOf(
   { randomness, nodes: given, report, reached }: Setting,
   parts: PrimaryBackupParts,
 ): Cast<Message, Entry, never> {
-  const { nodes, segmentBytes, people } = drawTransactions(randomness, given);
+  const { nodes, segmentBytes, clients } = drawTransactions(randomness, given);
   if (nodes.length < 2)
     throw new RangeError("nodes: primary-backup needs 2 or more, because node 1 has only the view server");
   const configuration = configurationOf(nodes.length);
@@ -63,7 +63,7 @@ function castOf(
     rolesOf: (node) => (node === viewServerNode ? ["view-server"] : ["server"]),
     spareNodes: nodes.length - majority(nodes.length).phase1,
     progressTicks: 3000,
-    people,
+    clients,
     segmentBytes,
     model: keyValueModel,
     watcher,

@@ -24,7 +24,7 @@ export interface TransactionDraw {
   readonly nodes: readonly number[];
   readonly timing: commit.CommitTiming;
   readonly segmentBytes: number;
-  readonly people: number;
+  readonly clients: number;
 }
 
 export function drawTransactions(randomness: Randomness, given: number | undefined): TransactionDraw {
@@ -38,7 +38,7 @@ export function drawTransactions(randomness: Randomness, given: number | undefin
     nodes: Array.from({ length: count }, (_, index) => index + 1),
     timing,
     segmentBytes: randomness.pick([512, 4096, 65_536]),
-    people: randomness.integer(2, 5),
+    clients: randomness.integer(2, 5),
   };
 }
 
@@ -71,7 +71,7 @@ export function castOfTransactions<Message extends AnyCommitMessage, Entry exten
     rolesOf: () => roles,
     spareNodes: nodes.length - majority(nodes.length).phase1,
     progressTicks: 3000,
-    people: draw.people,
+    clients: draw.clients,
     segmentBytes: draw.segmentBytes,
     model: keyValueModel,
     watcher,

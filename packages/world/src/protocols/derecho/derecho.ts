@@ -32,7 +32,7 @@ const realParts: DerechoParts = {
 };
 
 const roles = ["learner"] as const;
-const mostPlainPeople = 2;
+const mostPlainClients = 2;
 
 /** @param replaced parts that replace the real ones */
 export function newDerechoProtocol(replaced: Partial<DerechoParts> = {}): DerechoProtocol {
@@ -67,27 +67,27 @@ function castOf(setting: Setting, parts: DerechoParts): Cast<derecho.Message, de
     pace: drawPaceByBytes(randomness),
     reached,
   });
-  const clients = { access: () => derecho.accessOf(configuration) };
+  const crowd = { access: () => derecho.accessOf(configuration) };
   const log = {
     ...realLogParts,
     memory(life: Life, folder: string) {
       if (beginWhereLost(configuration, life, folder)) reached.count("logs-begun-anew");
     },
   };
-  const store = storeCast({ setting, nodes, checkers, replicas, clients, log });
+  const store = storeCast({ setting, nodes, checkers, replicas, clients: crowd, log });
   const plain = new PlainMessagesChecker(checkers.consensus, report);
-  const plainPeople = randomness.stream("plain").integer(0, mostPlainPeople);
+  const plainClients = randomness.stream("plain").integer(0, mostPlainClients);
   const latest = new Map<number, derecho.Member>();
   /** The nodes that were in the newest view at some time after the faults. */
   const inside = new Set<number>();
-  let people = 0;
+  let made = 0;
   let unique = 0;
   return {
     ...store,
-    people: store.people + plainPeople,
+    clients: store.clients + plainClients,
     newCaller(surroundings) {
-      people += 1;
-      if (people <= store.people) return store.newCaller(surroundings);
+      made += 1;
+      if (made <= store.clients) return store.newCaller(surroundings);
       return new PlainCaller({ surroundings, nodes, nextUnique: () => (unique += 1) });
     },
     /**
@@ -143,6 +143,6 @@ function drawConfiguration(
   const timing = drawLeaderTimes(randomness);
   const bounds = drawLimits(randomness.stream("limits"), ownWorkload);
   // A client that follows a member always waits for an answer.
-  const pendingReads = Math.max(bounds.pendingReads, mostPlainPeople);
+  const pendingReads = Math.max(bounds.pendingReads, mostPlainClients);
   return derecho.configurationOf(count, { timing, limits: { ...bounds, pendingReads } });
 }

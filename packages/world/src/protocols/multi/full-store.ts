@@ -59,10 +59,10 @@ export function fullStoreCast(
   let made = 0;
   return {
     ...cast,
-    people: cast.people + 1,
+    clients: cast.clients + 1,
     aimedFaults: restartsAfter("transactions-full-again", randomness.stream("restarts")),
     newCaller(surroundings) {
-      if (++made <= cast.people) return cast.newCaller(surroundings);
+      if (++made <= cast.clients) return cast.newCaller(surroundings);
       return new FillingCaller({
         surroundings,
         access: accessOf(() => checkers.consensus.members.members, setting),

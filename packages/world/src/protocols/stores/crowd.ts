@@ -9,25 +9,25 @@ import type { Workload } from "../../workloads/workload.ts";
 import { SessionCaller, type SessionCallerOptions } from "./session-caller.ts";
 
 /** The largest number of clients that hold locks, use leases, or watch keys. */
-const mostOtherPeople = 5;
+const mostOtherClients = 5;
 
 export interface Crowd {
-  readonly people: number;
+  readonly clients: number;
   readonly thinkMicroseconds: number;
 }
 
 /** In some runs, many clients send many requests, so that several slots are undecided when a leader fails. */
 export function drawCrowd(randomness: Randomness): Crowd {
   return randomness.chance(0.2)
-    ? { people: randomness.integer(4, 8), thinkMicroseconds: 3000 }
-    : { people: randomness.integer(2, 5), thinkMicroseconds: 40_000 };
+    ? { clients: randomness.integer(4, 8), thinkMicroseconds: 3000 }
+    : { clients: randomness.integer(2, 5), thinkMicroseconds: 40_000 };
 }
 
 /** Draws how many sessions replicas remember in a corner case: one for each possible client, and a few more. */
 export function drawMostSessions({ randomness, locksAndWatches, leasesAndTransactions }: Setting): number {
-  const { people } = drawCrowd(randomness.stream("crowd"));
+  const { clients } = drawCrowd(randomness.stream("crowd"));
   const hasOthers = locksAndWatches !== false || leasesAndTransactions !== false;
-  return people + (hasOthers ? mostOtherPeople : 0) + randomness.stream("sessions").integer(0, 3);
+  return clients + (hasOthers ? mostOtherClients : 0) + randomness.stream("sessions").integer(0, 3);
 }
 
 /** The session that simulated clients use: the real one, unless a museum exhibit replaces it. */

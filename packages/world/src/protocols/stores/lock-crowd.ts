@@ -79,6 +79,6 @@ export function drawLockCrowd({ setting, checkers, access, parts }: LockCrowdOpt
       watch: parts.watch,
       reached: count,
     });
-  const lockPeople = Array.from({ length: randomness.integer(2, 3) + 2 * (size - 1) }, () => newLockCaller);
-  return [...lockPeople, ...Array.from({ length: randomness.integer(1, 2) }, () => newWatchCaller)];
+  const lockCallers = Array.from({ length: randomness.integer(2, 3) + 2 * (size - 1) }, () => newLockCaller);
+  return [...lockCallers, ...Array.from({ length: randomness.integer(1, 2) }, () => newWatchCaller)];
 }

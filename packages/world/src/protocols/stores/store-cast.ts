@@ -54,7 +54,7 @@ export function storeCast<Message, Entry>({
     setting;
   checkers.hasRevisions = mayHaveRevisions && !earlierStore;
   const workload = setting.workload ?? drawWorkload(setting, checkers.hasRevisions);
-  const { people, thinkMicroseconds } = drawCrowd(randomness.stream("crowd"));
+  const { clients: count, thinkMicroseconds } = drawCrowd(randomness.stream("crowd"));
   const newSessionCaller = newSessionCrowd({
     ...clients,
     workload: checkers.watchedWorkload(workload),
@@ -75,7 +75,7 @@ export function storeCast<Message, Entry>({
   return {
     nodes,
     rolesOf: () => roles,
-    people: people + others.length,
+    clients: count + others.length,
     segmentBytes: randomness.pick([512, 4096, 65_536]),
     model: workload.model,
     needingClocks: ["leases", "locks"],
@@ -86,7 +86,7 @@ export function storeCast<Message, Entry>({
       surroundings: CallerSurroundings<ServiceMessage>,
       askReplica?: SessionOptions["askReplica"],
     ): Caller<ServiceMessage> {
-      const newCaller = others[made - people] ?? newSessionCaller;
+      const newCaller = others[made - count] ?? newSessionCaller;
       made += 1;
       return newCaller(surroundings, askReplica);
     },

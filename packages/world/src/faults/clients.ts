@@ -9,7 +9,7 @@ import type { FaultKind } from "./fault.ts";
 function mannerKind(name: keyof ClientBehaviour, title: string, most: number): FaultKind {
   return {
     name,
-    group: "people",
+    group: "clients",
     title,
     draw: (randomness) => ({
       microseconds: randomness.integer(200, 4000) * ms,
@@ -25,7 +25,7 @@ function mannerKind(name: keyof ClientBehaviour, title: string, most: number): F
   };
 }
 
-export const peopleFaults: readonly FaultKind[] = [
+export const clientsFaults: readonly FaultKind[] = [
   mannerKind("impatience", "clients stop waiting after 10 to 400 milliseconds, and send another request", 0.6),
   mannerKind("fickleness", "clients cancel their requests", 0.5),
   mannerKind("repetition", "copies of clients' messages arrive up to a second later, at any node", 0.5),

@@ -44,7 +44,7 @@ test("without faults, clients get an answer to each request, one after the other
   expect(ends(quiet, "ok")).toBe(ends(quiet, "invoke"));
   expect(total(quiet, ({ reached }) => reached["repeated-requests"])).toBe(0);
   expect(upToDate.length).toBeGreaterThan(1);
-  for (const run of upToDate) expect(processes(run)).toBe(run.people);
+  for (const run of upToDate) expect(processes(run)).toBe(run.clients);
 });
 
 describe.each(["impatience", "fickleness", "repetition", "departure", "crowding"])("%s", (name) => {
@@ -86,7 +86,7 @@ test("a client that has left returns with a new session", () => {
     );
     const departures = total(
       seeds.map((seed) => simulation.run({ ...usual, seed, faults: [fault] })),
-      ({ faults, people }) => people + (faults["departure"] ?? 0),
+      ({ faults, clients }) => clients + (faults["departure"] ?? 0),
     );
     expect(count).toBe(departures);
     return count;
@@ -107,7 +107,7 @@ test("a returning client has a new address, so it gets no replies of the old one
         },
       }),
     );
-    const more = senders.reduce((sum, { size }) => sum + size, 0) - total(runs, ({ people }) => people);
+    const more = senders.reduce((sum, { size }) => sum + size, 0) - total(runs, ({ clients }) => clients);
     const departures = total(runs, ({ faults }) => faults["departure"]);
     expect(departures > 0).toBe(fault === "departure");
     expect(more > 0).toBe(fault === "departure");
@@ -117,14 +117,14 @@ test("a returning client has a new address, so it gets no replies of the old one
 });
 
 test("a client with `crowding` has several operations under way at the same time", () => {
-  const most = ({ history, people }: Run): number => {
+  const most = ({ history, clients }: Run): number => {
     let open = 0;
     let highest = 0;
     for (const { type } of history) {
       open += type === "invoke" ? 1 : -1;
       highest = Math.max(highest, open);
     }
-    return highest - people;
+    return highest - clients;
   };
   expect(Math.max(...upToDate.map(most))).toBeLessThanOrEqual(0);
   expect(Math.max(...runsWith("crowding").map(most))).toBeGreaterThan(1);
