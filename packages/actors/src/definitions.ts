@@ -108,7 +108,7 @@ async function importModule(
   const names = machines?.map(({ name }) => name).join(", ");
   const alike = wanted(false);
   if (alike !== undefined && alike.length > 0) {
-    const warning = `importing ${url} does not repeat the program's definition of ${names}, so the replicas run an earlier one with that name and version`;
+    const warning = `importing ${url} does not repeat the program's definition of ${names}, so the executors run an earlier one with that name and version`;
     process.emitWarning(`${warning}; call defineMachine at the top level`, "SynodWarning");
     return alike;
   }

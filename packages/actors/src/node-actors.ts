@@ -30,7 +30,7 @@ export type ThreadParts = Pick<
   readonly lacksMachine?: boolean;
 };
 
-/** How often replicas compare a small state. A mistake in a user's code is far more likely than faulty memory. */
+/** How often replicas compare the small state of a user's `StateMachine`. A mistake in its code is far more likely than faulty memory. */
 const machineIntervalMs = 1000;
 const storeIntervalMs = 10_000;
 

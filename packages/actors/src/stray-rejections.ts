@@ -1,5 +1,5 @@
 /**
- * A command of a user's machine may start a promise that nobody awaits. If its rejection ended the thread, it would end
+ * A user's `StateMachine` may start a promise that nobody awaits. If its rejection ended the thread, it would end
  * every replica, and again at each replay of the log. So it is only reported. An error in Synod's own code still ends the
  * thread, because it may have interrupted a role.
  */

@@ -14,7 +14,7 @@ import { Machines, type FailedBegin, type Running } from "./machines.ts";
 import { needsCode, Queries, readAsked } from "./queries.ts";
 import { Quota } from "./quota.ts";
 import { isCommand, readRequest, Requests } from "./requests.ts";
-import { Steps } from "./steps.ts";
+import { Invocations } from "./invocations.ts";
 import type { ExecutorHost, Turn, TurnResult } from "./turn.ts";
 
 /** Requests, reads and timers each get this long in a turn, or until its batch has this size. So none keeps the others waiting. */
@@ -29,7 +29,7 @@ const maxNotices = 3;
 export class Executor {
   readonly #host: ExecutorHost;
   readonly #clock: Clock;
-  readonly #steps: Steps;
+  readonly #invocations: Invocations;
   readonly #machines: Machines;
   readonly #quota: Quota;
   readonly #requests: Requests;
@@ -46,17 +46,17 @@ export class Executor {
   constructor(code: readonly MachineDefinition[], host: ExecutorHost) {
     const notify = (notice: string): void => void (this.#notices.length < maxNotices && this.#notices.push(notice));
     const clock = new Clock(host);
-    const steps = new Steps(host, notify);
-    const machines = new Machines([...builtInMachines, ...code], steps, this.#batch, notify);
+    const invocations = new Invocations(host, notify);
+    const machines = new Machines([...builtInMachines, ...code], invocations, this.#batch, notify);
     const commands = new Commands(machines, clock, host.random);
     const quota = new Quota(machines, host.heapBytes);
     this.#host = host;
     this.#clock = clock;
-    this.#steps = steps;
+    this.#invocations = invocations;
     this.#machines = machines;
     this.#quota = quota;
-    this.#requests = new Requests({ machines, commands, steps, quota, notify });
-    this.#queries = new Queries(machines, steps, clock, host);
+    this.#requests = new Requests({ machines, commands, invocations, quota, notify });
+    this.#queries = new Queries(machines, invocations, clock, host);
   }
 
   /** The machines that it can run. */
@@ -76,7 +76,7 @@ export class Executor {
   /** With the calls since the last figures. Undefined unless it is in charge. */
   takeFigures(): Figures | undefined {
     if (!this.#machines.mayBegin) return undefined;
-    return { epoch: this.#epoch, ...figuresOf(this.#machines, this.#steps.takeUsage(), this.#clock.read()) };
+    return { epoch: this.#epoch, ...figuresOf(this.#machines, this.#invocations.takeUsage(), this.#clock.read()) };
   }
 
   /** If this throws, the executor cannot go on. */
@@ -99,7 +99,7 @@ export class Executor {
     const loaded = isInCharge ? [...this.#machines.loaded] : [];
     const answers = this.#queries.endTurn(hasFollowed || loaded.some(({ writes }) => writes.length > 0));
     const nowMs = this.#host.nowMs();
-    this.#steps.stopTiming(nowMs);
+    this.#invocations.stopTiming(nowMs);
     for (const data of loaded) data.endTurn(this.#batch, nowMs, this.#host.pieceBytes);
     const wakeAtMs = loaded.some(({ isRebasing }) => isRebasing) ? nowMs : Math.min(timerAtMs, this.#queries.wakeAtMs);
     return {
@@ -125,7 +125,7 @@ export class Executor {
     // A new epoch has made the journals drop an incomplete base.
     if (epoch !== this.#epoch) for (const data of this.#machines.loaded) data.abandonRebase();
     // Its figures count only the calls of that epoch.
-    if (epoch !== this.#epoch) this.#steps.takeUsage();
+    if (epoch !== this.#epoch) this.#invocations.takeUsage();
     this.#epoch = epoch;
     for (const part of feed) this.#feed.push(part);
     const parts = isFed ? this.#feed.splice(0) : [];
@@ -137,7 +137,7 @@ export class Executor {
         else this.#machines.follow(item);
       }
     }
-    this.#steps.remember(aborts);
+    this.#invocations.remember(aborts);
     return sizeBytes > 0;
   }
 
@@ -145,14 +145,14 @@ export class Executor {
   #slice<Work>(work: Iterable<Work>, take: (each: Work) => boolean): number {
     const endMs = this.#host.nowMs() + sliceMs;
     const endBytes = this.#batch.length + sliceBytes;
-    const { abortedCount } = this.#steps;
+    const { abortedCount } = this.#invocations;
     let count = 0;
     for (const each of work) {
       if (!take(each)) break;
       count += 1;
       if (this.#host.nowMs() >= endMs || this.#batch.length >= endBytes || count >= maxSliceCount) break;
-      // The next step is likely to be aborted too, which would undo this turn again.
-      if (this.#steps.abortedCount > abortedCount) break;
+      // The next invocation is likely to be aborted too, which would undo this turn again.
+      if (this.#invocations.abortedCount > abortedCount) break;
     }
     return count;
   }

@@ -2,7 +2,7 @@
 import { summaryOf, type QueueSummary, type Queues, queues } from "@synod/jobs/internal";
 import { type WorkflowSummary, type RunState, type Workflows, workflows } from "@synod/workflows/internal";
 import type { Machines } from "./machines.ts";
-import type { Usage } from "./steps.ts";
+import type { Usage } from "./invocations.ts";
 
 /** This many queues, and as many workflows, have figures of their own. The others are added up under the empty name. */
 const maxNamed = 100;

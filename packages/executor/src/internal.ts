@@ -4,19 +4,12 @@ export { Dispatcher, type DispatcherOptions, type ExecutorLink } from "./dispatc
 export { codeFacts } from "./dispatcher/successors.ts";
 export { Executor } from "./executor.ts";
 export type { Figures, MachineFigures } from "./figures.ts";
-export { inspectionName, type MachineSummary } from "./inspection/inspection.ts";
-export type {
-  StateEntry,
-  StateKey,
-  StatePage,
-  StateRequest,
-  ValueKind,
-  ValueSummary,
-} from "./inspection/state-pages.ts";
+export { inspectionName, type MachineSummary } from "./inspection.ts";
+export type { StateEntry, StateKey, StatePage, StateRequest, ValueKind, ValueSummary } from "./state-pages.ts";
 export { endOfList, readClock, readItems, readReply, type Item } from "./journal/items.ts";
 export { journalKind, Journals } from "./journal/journals.ts";
 export { faultOfNames, isDefinitions } from "./machine-list.ts";
 export { Machine, type Roots } from "./machine.ts";
 export type { FailedBegin } from "./machines.ts";
 export { TestNode, type TestTurn } from "./test-node.ts";
-export { commandStep, stepKind, type Abort, type Step, type Turn, type TurnResult } from "./turn.ts";
+export { commandInvocation, invocationKind, type Abort, type Invocation, type Turn, type TurnResult } from "./turn.ts";

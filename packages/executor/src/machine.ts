@@ -101,10 +101,10 @@ export class Machine {
     writeSummary(batch, this.name, this.summary);
   }
 
-  #apply(records: ByteReader): void {
+  #apply(writeSets: ByteReader): void {
     const value = this.#rebase?.value;
     const willChange = value && ((object: object): void => value.preserve(object));
-    while (records.remaining > 0) applyWrites(this.roots, records, willChange, this.#addPlaces);
+    while (writeSets.remaining > 0) applyWrites(this.roots, writeSets, willChange, this.#addPlaces);
     this.changes += 1;
   }
 

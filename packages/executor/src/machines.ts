@@ -7,8 +7,8 @@ import { ForeignMachine } from "./foreign-machine.ts";
 import { beginItem, readSummary, writeItem, type Item, type Summary } from "./journal/items.ts";
 import { Machine, type Roots } from "./machine.ts";
 import { firstRoots, migratedRoots } from "./migration.ts";
-import type { Steps } from "./steps.ts";
-import { stepKind } from "./turn.ts";
+import type { Invocations } from "./invocations.ts";
+import { invocationKind } from "./turn.ts";
 
 /** A machine whose data have the version of its code. */
 export interface Running {
@@ -22,7 +22,7 @@ export interface FailedBegin extends Need {
 }
 
 export class Machines {
-  readonly #steps: Steps;
+  readonly #invocations: Invocations;
   readonly #batch: ByteWriter;
   readonly #notify: (notice: string) => void;
   readonly #code = new Map<string, MachineDefinition>();
@@ -37,9 +37,14 @@ export class Machines {
   mayBegin = false;
 
   /** @param batch gets the items of machines that begin or are removed */
-  constructor(code: readonly MachineDefinition[], steps: Steps, batch: ByteWriter, notify: (notice: string) => void) {
+  constructor(
+    code: readonly MachineDefinition[],
+    invocations: Invocations,
+    batch: ByteWriter,
+    notify: (notice: string) => void,
+  ) {
     for (const each of code) this.#code.set(each.name, each);
-    this.#steps = steps;
+    this.#invocations = invocations;
     this.#batch = batch;
     this.#notify = notify;
   }
@@ -178,8 +183,11 @@ export class Machines {
         ? firstRoots(code)
         : migratedRoots(code, new Machine(name, baseOf(old.roots).base).roots, old.version);
     try {
-      const { base, sizeBytes } = this.#steps.run([stepKind.begin, crc32c(utf8(name)), version], name, call, () =>
-        baseOf(roots()),
+      const { base, sizeBytes } = this.#invocations.run(
+        [invocationKind.begin, crc32c(utf8(name)), version],
+        name,
+        call,
+        () => baseOf(roots()),
       );
       const data = Object.assign(new Machine(name, base), { version, sizeBytes });
       this.#loaded.set(name, data);

@@ -9,13 +9,13 @@ import { Change, Observations, readValue, throughBytes } from "@synod/values/int
 import { byteString, ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire/internal";
 import type { Clock } from "./clock.ts";
 import { callFunction } from "./functions.ts";
-import { Inspection, inspectionName } from "./inspection/inspection.ts";
+import { Inspection, inspectionName } from "./inspection.ts";
 import type { Machine } from "./machine.ts";
 import type { Machines, Running } from "./machines.ts";
 import { writeAnswer, writeError } from "./outcome.ts";
 import { replyWith } from "./replies.ts";
-import type { Steps } from "./steps.ts";
-import { stepKind, type ExecutorHost, type Read, type TurnResult } from "./turn.ts";
+import type { Invocations } from "./invocations.ts";
+import { invocationKind, type ExecutorHost, type Read, type TurnResult } from "./turn.ts";
 
 /** A client repeats a waiting read after a second. One that has not done so for this long has gone. */
 const forgetMs = 5000;
@@ -97,7 +97,7 @@ interface Shared {
 export class Queries {
   readonly #machines: Machines;
   readonly #inspection: Inspection;
-  readonly #steps: Steps;
+  readonly #invocations: Invocations;
   readonly #clock: Clock;
   readonly #host: ExecutorHost;
   /** By client and sequence, beginning with the oldest. */
@@ -112,10 +112,10 @@ export class Queries {
   #hasReadTime = false;
   readonly #context: { readonly now: number };
 
-  constructor(machines: Machines, steps: Steps, clock: Clock, host: ExecutorHost) {
+  constructor(machines: Machines, invocations: Invocations, clock: Clock, host: ExecutorHost) {
     this.#machines = machines;
     this.#inspection = new Inspection(machines, host.heapBytes, () => host.nowMs());
-    this.#steps = steps;
+    this.#invocations = invocations;
     this.#clock = clock;
     this.#host = host;
     const get = (): number => ((this.#hasReadTime = true), this.#clock.read());
@@ -233,7 +233,7 @@ export class Queries {
     const start = reply.length;
     const change = new Change(data.roots, observations);
     try {
-      this.#steps.run([stepKind.query, crc32c(bytes), bytes.length], code.name, name, () => {
+      this.#invocations.run([invocationKind.query, crc32c(bytes), bytes.length], code.name, name, () => {
         if (name === readyQuery) return writeAnswer(reply, undefined);
         const state = change.root(0);
         const input = readValue(new ByteReader(bytes, inputAt));

@@ -10,9 +10,9 @@ import type { Machines, Running } from "./machines.ts";
 import { writeAnswer, writeError } from "./outcome.ts";
 import { timerShare, type Quota } from "./quota.ts";
 import { replyWith } from "./replies.ts";
-import type { Steps } from "./steps.ts";
+import type { Invocations } from "./invocations.ts";
 import { Transaction } from "./transaction.ts";
-import { commandStep, stepKind, type Step } from "./turn.ts";
+import { commandInvocation, invocationKind, type Invocation } from "./turn.ts";
 
 /** A command, the name of a machine to remove, or why the bytes are neither. */
 export type Call = MachineCall | string | DecodeError;
@@ -71,7 +71,7 @@ const builtInShares: ReadonlyMap<string, number> = new Map([
 export interface RequestParts {
   readonly machines: Machines;
   readonly commands: Commands;
-  readonly steps: Steps;
+  readonly invocations: Invocations;
   readonly quota: Quota;
   readonly notify: (notice: string) => void;
 }
@@ -92,13 +92,15 @@ export class Requests {
     const reply = this.#reply;
     beginDone(reply, session, sequence, count);
     this.#overdue = [];
-    calls.forEach((call, index) => replyWith(reply, () => this.#call(call, commandStep(session, sequence, index))));
+    calls.forEach((call, index) =>
+      replyWith(reply, () => this.#call(call, commandInvocation(session, sequence, index))),
+    );
     writeReply(batch, header, reply.view());
   }
 
   /** A timer that fails becomes a dead letter. */
   runTimer(running: Running, id: number): void {
-    const { machines, commands, steps, notify } = this.#parts;
+    const { machines, commands, invocations, notify } = this.#parts;
     const { name } = running.data;
     const { command, input } = running.data.roots[1].byId.get(id) ?? { command: "", input: undefined };
     const withoutTimer = (): Transaction => {
@@ -108,7 +110,7 @@ export class Requests {
     };
     let commit: () => void;
     try {
-      commit = steps.run([stepKind.timer, crc32c(utf8(name)), id], name, command, () => {
+      commit = invocations.run([invocationKind.timer, crc32c(utf8(name)), id], name, command, () => {
         const transaction = withoutTimer();
         commands.run(transaction, running, command, copyOf(input));
         return this.#prepare(transaction, name, command, timerShare);
@@ -126,8 +128,8 @@ export class Requests {
     commit();
   }
 
-  #call(call: Call, step: Step): void {
-    const { machines, commands, steps } = this.#parts;
+  #call(call: Call, invocation: Invocation): void {
+    const { machines, commands, invocations } = this.#parts;
     const reply = this.#reply;
     if (call instanceof DecodeError) throw call;
     if (typeof call === "string") return writeAnswer(reply, machines.remove(call));
@@ -137,7 +139,7 @@ export class Requests {
     const start = reply.length;
     let commit: () => void;
     try {
-      commit = steps.run(step, machine, name, () => {
+      commit = invocations.run(invocation, machine, name, () => {
         const transaction = new Transaction();
         writeAnswer(reply, commands.run(transaction, running, name, input));
         return this.#prepare(transaction, machine, name, 1);

@@ -7,13 +7,13 @@ export interface Read {
   readonly query: Uint8Array;
 }
 
-/** Names a run of users' code: its kind, and two numbers that are the same in another executor. */
-export type Step = readonly [kind: number, first: number, second: number];
+/** Names one run of a function of a machine: its kind, and two numbers that are the same in another executor. */
+export type Invocation = readonly [kind: number, first: number, second: number];
 
-/** Why an executor has ended. The next one fails that step without running it. */
+/** Why an executor has ended. The next one fails that invocation without running it. */
 export interface Abort {
   /** Undefined if it ran no code of users. */
-  readonly step: Step | undefined;
+  readonly invocation: Invocation | undefined;
   readonly reason: "time" | "memory" | "exit";
   readonly detail: string;
   /** Lines as in `Error.stack`. */
@@ -68,13 +68,13 @@ export interface ExecutorHost {
   readonly heapBytes: number;
   /** In place of the size of a piece of a new base, and of the fewest writes that are worth one. */
   readonly pieceBytes?: number | undefined;
-  /** Called before each step, and with the kind 0 after it. */
+  /** Called before each invocation, and with the kind 0 after it. */
   readonly enter: (kind: number, first: number, second: number) => void;
 }
 
-export const stepKind = { none: 0, command: 1, query: 2, timer: 3, begin: 4 } as const;
+export const invocationKind = { none: 0, command: 1, query: 2, timer: 3, begin: 4 } as const;
 
 /** The session needs a number of its own, because it is near 10 ** 14 after a restore. */
-export function commandStep(session: number, sequence: number, index: number): Step {
-  return [stepKind.command, session, (sequence % 2 ** 28) * 2 ** 24 + index];
+export function commandInvocation(session: number, sequence: number, index: number): Invocation {
+  return [invocationKind.command, session, (sequence % 2 ** 28) * 2 ** 24 + index];
 }

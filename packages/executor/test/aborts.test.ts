@@ -1,10 +1,10 @@
-/** What an executor does with the steps that have ended its predecessors. */
+/** What an executor does with the invocations that have ended its predecessors. */
 import { defineMachine } from "@synod/machines/internal";
 import { utf8 } from "@synod/replica/internal";
 import { crc32c } from "@synod/wire";
 import { expect, test } from "vitest";
 import { readAsked } from "../src/queries.ts";
-import { commandStep, stepKind, type Abort, type Step } from "../src/turn.ts";
+import { commandInvocation, invocationKind, type Abort, type Invocation } from "../src/turn.ts";
 import { answersOf, oneExecutor } from "./one-executor.ts";
 
 function start() {
@@ -25,19 +25,24 @@ function start() {
   return { ...executor, runs };
 }
 
-const abortOf = (step: Step): Abort => ({ step, reason: "time", detail: "it took long", frames: "    at a\n    at b" });
-const ofRequest = abortOf(commandStep(1, 1, 0));
+const abortOf = (invocation: Invocation): Abort => ({
+  invocation,
+  reason: "time",
+  detail: "it took long",
+  frames: "    at a\n    at b",
+});
+const ofRequest = abortOf(commandInvocation(1, 1, 0));
 
 test("an aborted query does not run again after a slow command in its turn", () => {
   const { turn, request, read, runs } = start();
   const asked = read("ask", undefined);
   const bytes = readAsked(asked)?.queries[0]?.bytes ?? new Uint8Array(0);
-  const result = turn([request("slow")], [asked], [abortOf([stepKind.query, crc32c(bytes), bytes.length])]);
+  const result = turn([request("slow")], [asked], [abortOf([invocationKind.query, crc32c(bytes), bytes.length])]);
   expect(runs).toEqual([]);
   expect(() => answersOf(result)).toThrow("ask of the machine loops was aborted");
 });
 
-test("a much later command whose step has the same numbers runs", () => {
+test("a much later command whose invocation has the same numbers runs", () => {
   const { turn, request, command, setTime } = start();
   turn([request("run", "aborted")], [], [ofRequest]);
   setTime(60_000);
@@ -47,7 +52,7 @@ test("a much later command whose step has the same numbers runs", () => {
 test("an abort fails no other call of a session that has a high number, as after a restore", () => {
   const { turn, request, runs } = start();
   const session = 10 ** 14;
-  turn([request("run", "aborted", { session, sequence: 1 })], [], [abortOf(commandStep(session, 1, 0))]);
+  turn([request("run", "aborted", { session, sequence: 1 })], [], [abortOf(commandInvocation(session, 1, 0))]);
   turn([request("run", "next", { session, sequence: 2 })]);
   expect(runs).toEqual(["next"]);
 });
@@ -62,6 +67,6 @@ test("an aborted timer is buried before the next one runs, which may end the exe
   const { turn, command, clocks, timers, runs } = start();
   for (const name of ["first", "second"]) command("set", name);
   clocks.wallMs = 100;
-  const { wakeInMs } = turn([], [], [abortOf([stepKind.timer, crc32c(utf8("loops")), 1])]);
+  const { wakeInMs } = turn([], [], [abortOf([invocationKind.timer, crc32c(utf8("loops")), 1])]);
   expect([runs, timers(), wakeInMs]).toEqual([[], 1, 0]);
 });

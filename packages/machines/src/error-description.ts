@@ -1,4 +1,4 @@
-/** Turns what a command, query or step has thrown into plain data of a bounded size, and back. */
+/** Turns what a command, a query or a step of a workflow has thrown into plain data of a bounded size, and back. */
 import { messageOf } from "@synod/replica/internal";
 import { exactKindOf, isObject, setProperty, readValue, throughBytes, writeExact } from "@synod/values/internal";
 import type { ErrorClasses } from "./definition.ts";

@@ -1,7 +1,5 @@
 /** The errors whose classes reach every caller. */
 import type { ErrorClasses } from "./definition.ts";
-import { FinalError } from "./final-error.ts";
-import { RunCancelled, RunNotFound, StepTimeout } from "./run-errors.ts";
 import { InvalidInput } from "./standard-schema.ts";
 
 /** A command, query or migration has not ended by itself. It has changed nothing. */
@@ -34,6 +32,44 @@ export class QuotaExceeded extends Error {
 export class QueueFull extends Error {
   override readonly name = "QueueFull";
   readonly _tag = "QueueFull";
+}
+
+/** Thrown by a handler whose failure would only repeat. It ends the retries. */
+export class FinalError extends Error {
+  override readonly name = "FinalError";
+  readonly _tag = "FinalError";
+}
+
+/** By its tag, because a program may have two copies of this package. */
+export function isFinalError(error: unknown): boolean {
+  try {
+    return Object(error)._tag === "FinalError";
+  } catch {
+    // Handlers may throw anything, even an object that cannot be read.
+    return false;
+  }
+}
+
+/** The workflow has no run with this id: it was never started, or has ended more than `keepMs` ago. */
+export class RunNotFound extends Error {
+  override readonly name = "RunNotFound";
+  readonly _tag = "RunNotFound";
+}
+
+/** The run has no result, because it was cancelled. */
+export class RunCancelled extends Error {
+  override readonly name = "RunCancelled";
+  readonly _tag = "RunCancelled";
+}
+
+/** An attempt of a step has not ended within its `timeoutMs`. It may still take effect. */
+export class StepTimeout extends Error {
+  override readonly name = "StepTimeout";
+  readonly _tag = "StepTimeout";
+}
+
+export function notFound(workflow: string, id: string): RunNotFound {
+  return new RunNotFound(`the workflow ${workflow} has no run ${id}; start it first, or raise keepMs if it has ended`);
 }
 
 /** Their stacks say nothing that their messages do not. */

@@ -15,5 +15,5 @@ export { defineMachine } from "./definition.ts";
 export type { CommandContext, MachineDefinition, MachineOptions, QueryContext } from "./definition.ts";
 export { InvalidInput, type StandardSchema } from "./standard-schema.ts";
 export { CallAborted, QuotaExceeded } from "./errors.ts";
-export { FinalError } from "./final-error.ts";
-export { RunCancelled, RunNotFound, StepTimeout } from "./run-errors.ts";
+export { FinalError } from "./errors.ts";
+export { RunCancelled, RunNotFound, StepTimeout } from "./errors.ts";

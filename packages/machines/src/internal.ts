@@ -32,8 +32,17 @@ export {
 } from "./definition.ts";
 export { describeError, errorFrom } from "./error-description.ts";
 export { textOf } from "./error-text.ts";
-export { CallAborted, QueueFull, QuotaExceeded } from "./errors.ts";
-export { FinalError, isFinalError } from "./final-error.ts";
+export {
+  CallAborted,
+  FinalError,
+  isFinalError,
+  notFound,
+  QueueFull,
+  QuotaExceeded,
+  RunCancelled,
+  RunNotFound,
+  StepTimeout,
+} from "./errors.ts";
 export type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./inferred.ts";
 export type { AddedJob, JobOptions, NewJobOptions } from "./job-options.ts";
 export { jsonMachine, type JsonMachineOptions } from "./json/json-machine.ts";
@@ -41,5 +50,4 @@ export { encodeJson, readJson } from "./json/json-text.ts";
 export { decodeState, encodeState } from "./json/state.ts";
 export { pageByName, type NamePage } from "./name-pages.ts";
 export { inProgramOnly, setDefinitionLoader, uptimeOf, variantOf, type DefinitionLoader } from "./registry.ts";
-export { notFound, RunCancelled, RunNotFound, StepTimeout } from "./run-errors.ts";
 export { checkInput, InvalidInput, outputOf, type StandardSchema } from "./standard-schema.ts";

@@ -9,9 +9,9 @@ export interface StandardSchema<Input = unknown, Output = Input> {
 
 type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
-  | { readonly issues: readonly { readonly message: string; readonly path?: readonly PathStep[] | undefined }[] };
+  | { readonly issues: readonly { readonly message: string; readonly path?: readonly PathSegment[] | undefined }[] };
 
-type PathStep = PropertyKey | { readonly key: PropertyKey };
+type PathSegment = PropertyKey | { readonly key: PropertyKey };
 
 /** The input of a command or query does not fit its schema. Nothing has changed. */
 export class InvalidInput extends Error {
@@ -42,7 +42,7 @@ export function checkInput(schema: StandardSchema, input: unknown, call: string)
 /** @throws InvalidInput */
 export function outputOf<Output>(result: SchemaResult<Output>, call: string): Output {
   if (result.issues === undefined) return result.value;
-  const keyOf = (step: PathStep): string => String(typeof step === "object" ? step.key : step);
+  const keyOf = (segment: PathSegment): string => String(typeof segment === "object" ? segment.key : segment);
   const issues = result.issues.slice(0, maxIssues);
   throw new InvalidInput(
     call,

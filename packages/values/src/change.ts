@@ -15,7 +15,7 @@ import type { Holders } from "./holders.ts";
 import { Numbering } from "./numbering.ts";
 import type { Observations } from "./observations.ts";
 import { isObject, kindOf, type Kind } from "./plain-data.ts";
-import { pathOf, RecordWriter } from "./record-writer.ts";
+import { pathOf, WriteSetWriter } from "./write-set-writer.ts";
 import { refusalOf, type Place } from "./refusal.ts";
 
 export class Change implements Drafts {
@@ -45,9 +45,9 @@ export class Change implements Drafts {
   }
 
   /**
-   * Appends one record with all writes, or nothing if there are none. It changes no original: `applyWrites` does.
+   * Appends one write set with all writes, or nothing if there are none. It changes no original: `applyWrites` does.
    * Returns the estimated growth of memory in bytes, which is negative if the writes free some. From now on the views
-   * refuse writes, and they are right only until the record is applied.
+   * refuse writes, and they are right only until the write set is applied.
    *
    * @throws TypeError if a new value is not plain data; nothing is appended then
    */
@@ -55,17 +55,17 @@ export class Change implements Drafts {
     this.requireOpen();
     this.close();
     const start = writer.length;
-    const record = new RecordWriter(writer, this);
+    const writeSet = new WriteSetWriter(writer, this);
     try {
-      for (const draft of this.#drafts) draft.write(record);
-      const growthBytes = record.end(holders);
-      this.placeChanges = record.placeChanges;
+      for (const draft of this.#drafts) draft.write(writeSet);
+      const growthBytes = writeSet.end(holders);
+      this.placeChanges = writeSet.placeChanges;
       return growthBytes;
     } catch (failure) {
       writer.truncate(start);
       if (!(failure instanceof NotPlain)) throw failure;
       const draft = isObject(failure.value) ? this.draftOf(failure.value) : undefined;
-      const places: readonly Place[] = draft === undefined ? record.places : [[pathOf(draft), draft.view]];
+      const places: readonly Place[] = draft === undefined ? writeSet.places : [[pathOf(draft), draft.view]];
       throw refusalOf(failure, places, (object) => this.draftOf(object) === undefined);
     }
   }

@@ -1,5 +1,5 @@
 /**
- * The items of which values (`value-bytes.ts`) and records (`writes.ts`) consist. They are stored for ever.
+ * The items of which values (`value-bytes.ts`) and write sets (`writes.ts`) consist. They are stored for ever.
  *
  *     item      tag u8 | what the tag needs: a number, a text, bytes, or the number of an earlier object
  *     contents  for each container, in the order of their first appearance: count u32 | items
@@ -16,7 +16,7 @@ import { Numbering } from "./numbering.ts";
 import { fill, hole, isObject, itemsOf, kindOf, kinds, newContainer, requirePlain, type Kind } from "./plain-data.ts";
 import { readText } from "./repeated-texts.ts";
 
-/** The tags below these are the kinds of objects. Those from 32 on belong to records. */
+/** The tags below these are the kinds of objects. Those from 32 on belong to write sets. */
 const tag = {
   buffer: 7,
   earlier: 8,

@@ -28,14 +28,14 @@ function pathTo(part: unknown, places: readonly Place[], isSearched: (object: ob
     const hasKeys = kind !== "array" && kind !== "set";
     items.forEach((item, at) => {
       if ((item !== part && !isObject(item)) || paths.has(item)) return;
-      const step = !hasKeys ? stepOf(at) : at % 2 === 1 ? stepOf(items[at - 1]) : ".keys()";
-      paths.set(item, (path + step).slice(-maxPathLength));
+      const segment = !hasKeys ? segmentOf(at) : at % 2 === 1 ? segmentOf(items[at - 1]) : ".keys()";
+      paths.set(item, (path + segment).slice(-maxPathLength));
     });
   }
   return paths.get(part);
 }
 
-export function stepOf(key: unknown): string {
+export function segmentOf(key: unknown): string {
   if (typeof key === "string") return /^[a-z_$][\w$]*$/i.test(key) ? `.${key}` : `[${JSON.stringify(key)}]`;
   return typeof key === "number" ? `[${key}]` : "[…]";
 }

@@ -38,7 +38,7 @@ export function writeExact(
   return exact.sizeBytes;
 }
 
-/** For records and earlier logs, whose bytes must never change: a Buffer becomes a Uint8Array. @throws TypeError if it is not plain data */
+/** For write sets and earlier logs, whose bytes must never change: a Buffer becomes a Uint8Array. @throws TypeError if it is not plain data */
 export function writeValue(writer: ByteWriter, value: unknown): void {
   if (isObject(value)) new ReplayedWriter(value, "replayed").write(writer, Infinity);
   else writePrimitive(writer, value);

@@ -1,8 +1,8 @@
 /**
- * The writes of one command, as a record of bytes. Applying a record is the only way in which a state changes. Records
+ * A write set: the writes of one command, as bytes. Applying one is the only way in which a state changes. Write sets
  * are stored for ever, so every number here keeps its meaning.
  *
- *     record    edit... | 0 | contents of the new containers         (see `items.ts`)
+ *     write set edit... | 0 | contents of the new containers         (see `items.ts`)
  *     edit      1 set       | target | key | value     a property, an element, or an entry of a map
  *               2 add       | target | value           to a set, or at the end of an array
  *               3 delete    | target | key             from an object, map or set; in an array it leaves a hole
@@ -11,14 +11,14 @@
  *               6 overwrite | target | offset | bytes  a part of a Uint8Array
  *               7 setTime   | target | milliseconds    a date
  *
- * Targets and operands are items. A record has one more kind of item, for an object that the state had before:
+ * Targets and operands are items. A write set has one more kind of item, for an object that the state had before:
  *
- *     old       step... | 32 | number
- *     step      33 | index of a root
+ *     old       segment... | 32 | number
+ *     segment   33 | index of a root
  *               34 | number of a container | key item  the value under this key or index
  *               35 | number of a container | position  a member of a set, or a key of a map
  *
- * Each step gives the object that it reaches the next number, from 0. Steps are taken in the state before the first
+ * Each segment gives the object that it reaches the next number, from 0. Segments are followed in the state before the first
  * edit. Numbers, positions and the index of a root have 7 bits in each byte, the lowest first; the high bit says that
  * more follow.
  */
@@ -30,11 +30,11 @@ export const edit = { end: 0, set: 1, add: 2, delete: 3, truncate: 4, shift: 5, 
 export const oldTag = { number: 32, root: 33, key: 34, position: 35 } as const;
 
 /**
- * Reads one record, and makes its edits. The roots may be the views of a `Change`.
+ * Reads one write set, and makes its edits. The roots may be the views of a `Change`.
  *
  * @param willChange called before an object of the state changes
  * @param onShared called for each further place of a new object
- * @throws DecodeError if the record is damaged, or belongs to another state
+ * @throws DecodeError if the write set is damaged, or belongs to another state
  */
 export function applyWrites(
   roots: readonly object[],
@@ -42,7 +42,7 @@ export function applyWrites(
   willChange?: (object: object) => void,
   onShared?: (object: object) => void,
 ): void {
-  const items = new RecordReader(reader, roots);
+  const items = new WriteSetReader(reader, roots);
   items.onShared = onShared;
   const edits: unknown[] = [];
   for (let kind = reader.u8("edit"); kind !== edit.end; kind = reader.u8("edit")) {
@@ -89,7 +89,7 @@ function isIndex(value: unknown, max: number): value is number {
   return typeof value === "number" && value >>> 0 === value && value <= max;
 }
 
-class RecordReader extends ItemReader {
+class WriteSetReader extends ItemReader {
   readonly #roots: readonly object[];
   readonly #old: object[] = [];
   /** The keys of sets and maps as far as they were read, so that many positions take one pass. */
@@ -103,7 +103,7 @@ class RecordReader extends ItemReader {
   override item(): unknown {
     let found = this.reader.u8("tag");
     for (; found > oldTag.number; found = this.reader.u8("tag")) {
-      const reached = this.#step(found);
+      const reached = this.#segment(found);
       this.#old.push(isObject(reached) ? reached : invalid(this.reader, "a path to an object of the state"));
     }
     return this.itemWith(found);
@@ -113,7 +113,7 @@ class RecordReader extends ItemReader {
     return found === oldTag.number ? this.#numbered() : super.itemWith(found);
   }
 
-  #step(found: number): unknown {
+  #segment(found: number): unknown {
     if (found === oldTag.root) return this.#roots[this.#number()];
     const container = this.#numbered();
     if (found === oldTag.position) return this.#keyAt(container, this.#number());

@@ -9,16 +9,16 @@ export function begin<Root extends object>(root: Root) {
   const commit = (willChange?: (object: object) => void) => {
     const writer = new ByteWriter();
     const growthBytes = change.write(writer);
-    applyRecord(root, writer.view(), willChange);
-    return { growthBytes, record: writer.view() };
+    applyWriteSet(root, writer.view(), willChange);
+    return { growthBytes, writeSet: writer.view() };
   };
   return { change, draft: change.root(0) as Root, commit };
 }
 
-export function applyRecord(root: object, record: Uint8Array, willChange?: (object: object) => void): void {
-  const reader = new ByteReader(record);
-  if (record.length > 0) applyWrites([root], reader, willChange);
-  reader.end("record");
+export function applyWriteSet(root: object, writeSet: Uint8Array, willChange?: (object: object) => void): void {
+  const reader = new ByteReader(writeSet);
+  if (writeSet.length > 0) applyWrites([root], reader, willChange);
+  reader.end("write set");
 }
 
 export function run<Root extends object>(root: Root, command: (draft: Root) => unknown) {

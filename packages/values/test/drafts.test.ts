@@ -6,7 +6,7 @@ import { inspect } from "node:util";
 import { expect, test, vi } from "vitest";
 import { Change } from "../src/change.ts";
 import { readValue, ValueWriter } from "../src/value-bytes.ts";
-import { applyRecord, begin, bytesOf, copyOf, run, viewOf } from "./changes.ts";
+import { applyWriteSet, begin, bytesOf, copyOf, run, viewOf } from "./changes.ts";
 
 const runs = { numRuns: 400, seed: 41 };
 
@@ -90,7 +90,7 @@ test("commands see and leave the same with drafts as with the objects themselves
         inspect(real, { depth: 5, breakLength: Infinity }),
       );
       expect(encodeState(kept)).toBe(before);
-      applyRecord(loaded, commit().record);
+      applyWriteSet(loaded, commit().writeSet);
       expect([encodeState(kept), encodeState(loaded)]).toEqual([encodeState(real), encodeState(real)]);
     }
   });
@@ -119,7 +119,7 @@ test("a change on the views of another one is a savepoint", () => {
   fc.assert(check, runs);
 });
 
-test("a record of this release keeps its meaning", () => {
+test("a write set of this release keeps its meaning", () => {
   const newRoot = () => ({ set: new Set([{ n: 1 }]), list: [1, 2, 3], date: new Date(0), bytes: Uint8Array.of(1, 2) });
   const command = (root: ReturnType<typeof newRoot>): void => {
     for (const member of root.set) Object.assign(member, { n: [member] });
@@ -135,18 +135,18 @@ test("a record of this release keeps its meaning", () => {
   const real = newRoot();
   const loaded = newRoot();
   command(real);
-  applyRecord(loaded, Buffer.from(stored, "hex"));
+  applyWriteSet(loaded, Buffer.from(stored, "hex"));
   expect(loaded).toEqual(real);
-  expect(Buffer.from(run(newRoot(), command).record).toString("hex")).toBe(stored);
+  expect(Buffer.from(run(newRoot(), command).writeSet).toString("hex")).toBe(stored);
 });
 
-test("a command that writes nothing has no record, and a damaged record gives a state or an error", () => {
-  expect(run(newState(), (state) => [inspect(state), state.map.delete("none")]).record).toHaveLength(0);
+test("a command that writes nothing has no write set, and a damaged write set gives a state or an error", () => {
+  expect(run(newState(), (state) => [inspect(state), state.map.delete("none")]).writeSet).toHaveLength(0);
   const check = fc.property(commands, fc.nat(), fc.nat(40), (all, at, byte) => {
-    const { record } = run(newState(), (state) => all.flat().map(([step, ...two]) => steps[step]?.(state, ...two)));
-    record[at % record.length] = byte;
+    const { writeSet } = run(newState(), (state) => all.flat().map(([step, ...two]) => steps[step]?.(state, ...two)));
+    writeSet[at % writeSet.length] = byte;
     try {
-      applyRecord(newState(), record);
+      applyWriteSet(newState(), writeSet);
     } catch (failure) {
       expect([DecodeError, SyntaxError, TypeError].some((each) => failure instanceof each)).toBe(true);
     }

@@ -1,5 +1,5 @@
 /** The thread of an executor, seen from the thread of its replica. It replaces a thread that is stuck or has ended. */
-import { type ExecutorLink, stepKind, type Abort, type Turn, type TurnResult } from "@synod/executor/internal";
+import { type ExecutorLink, invocationKind, type Abort, type Turn, type TurnResult } from "@synod/executor/internal";
 import type { Need } from "@synod/machines/internal";
 import { messageOf } from "@synod/replica/internal";
 import { errorCode } from "@synod/storage/internal";
@@ -19,7 +19,7 @@ const beginFactors = { time: 12, memory: 2 };
 const minBetweenMs = 2000;
 /** Looks are counted in place of time, so that a process that was paused aborts nothing. */
 const lookMs = 20;
-/** A heap above its limit is blamed on a step only if it has grown by this share of the limit during that step. */
+/** A heap above its limit is blamed on an invocation only if it has grown by this share of the limit during that invocation. */
 const growthShare = 1 / 4;
 /** The drafts of a large call live until it ends. With less room for new objects, copying them would double its time. */
 const resourceLimits = { maxYoungGenerationSizeMb: 48 };
@@ -52,10 +52,10 @@ export class ExecutorHandle implements ExecutorLink {
   /** Ends the turn that the thread has. */
   #done: ((outcome: TurnResult | Abort) => void) | undefined;
   #looking: NodeJS.Timeout | undefined;
-  /** The count of steps at the last look, and for how long it has been the same. */
+  /** The count of invocations at the last look, and for how long it has been the same. */
   #seen = { count: 0, forMs: 0 };
   readonly #heapBytes = heapLimitBytes();
-  /** The least memory that the thread has had during the step with this count. */
+  /** The least memory that the thread has had during the invocation with this count. */
   #least = { count: 0, bytes: 0 };
   #isMeasuring = false;
   readonly #reports = new Reports();
@@ -97,8 +97,8 @@ export class ExecutorHandle implements ExecutorLink {
   report(): ExecutorReport {
     const thread = this.#thread;
     const { figures, failedBegins } = this.#reports;
-    const [count, kind = stepKind.none] = thread?.progress ?? [];
-    const isRunning = this.#done !== undefined && kind !== stepKind.none && count === this.#seen.count;
+    const [count, kind = invocationKind.none] = thread?.progress ?? [];
+    const isRunning = this.#done !== undefined && kind !== invocationKind.none && count === this.#seen.count;
     return {
       heapBytes: thread && this.#reports.measureHeap(thread.worker),
       heapLimitBytes: this.#heapBytes,
@@ -160,21 +160,21 @@ export class ExecutorHandle implements ExecutorLink {
     const thread = this.#thread;
     if (thread === undefined || this.#done === undefined)
       return void (clearInterval(this.#looking), (this.#looking = undefined));
-    const [count = 0, kind = stepKind.none] = thread.progress;
+    const [count = 0, kind = invocationKind.none] = thread.progress;
     const forMs = count === this.#seen.count ? this.#seen.forMs + lookMs : 0;
     const limitMs = this.#limitMsOf(kind);
     const isOverdue = forMs >= limitMs && this.#seen.forMs < limitMs;
     this.#seen = { count, forMs };
-    if (kind === stepKind.none) return;
+    if (kind === invocationKind.none) return;
     if (isOverdue) void this.#abort(thread, count, limitMs);
     if (!this.#isMeasuring)
-      void this.#measure(thread, count, this.#heapBytes * (kind === stepKind.begin ? beginFactors.memory : 1));
+      void this.#measure(thread, count, this.#heapBytes * (kind === invocationKind.begin ? beginFactors.memory : 1));
   }
 
   #limitMsOf(kind: number): number {
     const { callLimitMs } = this.#options;
     if (kind === betweenTurns) return Math.max(callLimitMs, minBetweenMs);
-    return kind === stepKind.begin ? beginFactors.time * callLimitMs : callLimitMs;
+    return kind === invocationKind.begin ? beginFactors.time * callLimitMs : callLimitMs;
   }
 
   async #measure(thread: Thread, count: number, limitBytes: number): Promise<void> {
@@ -203,7 +203,13 @@ export class ExecutorHandle implements ExecutorLink {
     this.#starting?.reject(new Error(`the thread for machines could not start: ${detail}`));
     void thread?.worker.terminate();
     thread?.port.close();
-    const [kind = stepKind.none, first = 0, second = 0] = thread?.progress.subarray(progressField.step) ?? [];
-    this.#done?.({ step: kind === stepKind.none ? undefined : [kind, first, second], reason, detail, frames });
+    const [kind = invocationKind.none, first = 0, second = 0] =
+      thread?.progress.subarray(progressField.invocation) ?? [];
+    this.#done?.({
+      invocation: kind === invocationKind.none ? undefined : [kind, first, second],
+      reason,
+      detail,
+      frames,
+    });
   }
 }

@@ -1,5 +1,5 @@
 /** The script of an executor's thread. It is the only thread of a node that runs the code of machines. */
-import { Executor, stepKind, type Turn } from "@synod/executor/internal";
+import { Executor, invocationKind, type Turn } from "@synod/executor/internal";
 import { messageOf } from "@synod/replica/internal";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers";
@@ -32,10 +32,10 @@ const executor = new Executor(await importDefinitions(modules), {
   heapBytes: heapBytes * heapShare,
   enter(kind, first, second) {
     runs(kind);
-    if (kind === stepKind.none) return;
-    progress[progressField.step] = kind;
-    progress[progressField.step + 1] = first;
-    progress[progressField.step + 2] = second;
+    if (kind === invocationKind.none) return;
+    progress[progressField.invocation] = kind;
+    progress[progressField.invocation + 1] = first;
+    progress[progressField.invocation + 2] = second;
   },
 });
 
@@ -77,9 +77,9 @@ const noteSize = shrinkAfterDeletes();
 process.on("uncaughtException", reportStray).on("unhandledRejection", reportStray);
 port.on("message", (turn: Turn) => {
   try {
-    runs(stepKind.none);
+    runs(invocationKind.none);
     const result = executor.turn(turn);
-    progress[progressField.step] = stepKind.none;
+    progress[progressField.invocation] = invocationKind.none;
     port.postMessage({ result } satisfies ExecutorMessage, [result.batch.buffer as ArrayBuffer]);
     if (turn.epoch > 0) tellFigures();
     if (turn.isFed) noteSize(executor.sizeBytes);

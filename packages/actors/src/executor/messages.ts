@@ -17,10 +17,10 @@ export interface ExecutorSettings {
   readonly progress: Float64Array;
 }
 
-/** How often a step has begun or ended; whether one runs; and the three numbers of this turn's last step. */
-export const progressField = { count: 0, isRunning: 1, step: 2, end: 5 } as const;
+/** How often an invocation has begun or ended; whether one runs; and the three numbers of this turn's last invocation. */
+export const progressField = { count: 0, isRunning: 1, invocation: 2, end: 5 } as const;
 
-/** In place of the kind of the step that runs. Only work that a call has left behind keeps the thread busy then. */
+/** In place of the kind of the invocation that runs. Only work that a call has left behind keeps the thread busy then. */
 export const betweenTurns = -1;
 
 export type ExecutorMessage =

@@ -35,7 +35,7 @@ export interface ActorContext {
   readonly hasNetwork?: boolean | undefined;
   readonly newMachine: () => StateMachine;
   readonly facts?: MemberFacts | undefined;
-  /** The time and randomness that a leader writes to the log for defined machines. */
+  /** The clock whose time a leader writes to the log, for the deadlines of keys. */
   readonly timeSource?: NodeClock | undefined;
   /** Present if the state machine is the store with defined machines. */
   readonly executing?: Pick<DispatcherOptions, "executor" | "after" | "notify"> | undefined;
@@ -159,9 +159,9 @@ export interface RunnableProtocol {
   readonly service: Service;
   readonly layout: readonly Layout[];
   readonly forgetful: readonly NodeRole[];
-  /** @throws QuorumError; RangeError */
-  /** Whether defined machines can run beside its store. They need a leader, which proposes the time. */
+  /** Whether defined machines can run beside its store. They need a leader, on whose node their executor is in charge. */
   readonly runsMachines?: boolean;
+  /** @throws QuorumError; RangeError */
   plan(asked: ProtocolOptions): Plan;
   /** The first records of a log that replaces a lost one; undefined when the role must not take part again. */
   rejoining(

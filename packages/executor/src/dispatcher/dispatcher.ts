@@ -77,7 +77,7 @@ export class Dispatcher {
   /** The turn that the executor has, and whether it may have machines. */
   #turn: { isWanted: boolean } | undefined;
   #hasData = false;
-  /** At most one for each step of a turn. If one were missing, that turn would never end. */
+  /** At most one for each invocation of a turn. If one were missing, that turn would never end. */
   #aborts: readonly Abort[] = [];
   /** When the executor wants a turn, and before when it gets none. */
   #wakeAtMs = Infinity;
@@ -302,7 +302,7 @@ export class Dispatcher {
     const { notify, nowMs, executor } = this.#options;
     this.#unload();
     this.#hasData = false;
-    if (abort.step !== undefined) return void (this.#aborts = [...this.#aborts, abort]);
+    if (abort.invocation !== undefined) return void (this.#aborts = [...this.#aborts, abort]);
     notify(`the executor of machines and queues has ended, and starts again: ${abort.detail}`);
     const [need] = executor.code;
     if (this.#batches !== undefined && need !== undefined) this.#seek(need);

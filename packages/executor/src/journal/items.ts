@@ -4,7 +4,7 @@
  *     list      for each item: kind u32 | machine text | body bytes; then 0 u32
  *
  *     base      all data of a machine, which replace what it had: its roots, as a `ValueWriter` writes them
- *     writes    records of `Change.write`
+ *     writes    write sets of `Change.write`
  *     summary   version u32 | estimated memory in bytes integer | timers u32
  *     rebase    no body: the next base will contain the writes up to here
  *     piece     a part of that base

@@ -10,7 +10,7 @@ export abstract class Draft<Original extends object = object> {
   /** Where the call first reached the original. A root has no parent, and its index as key. */
   readonly parent: Draft | undefined;
   readonly key: unknown;
-  /** The number of the original in the record; negative until the record has the path to it. */
+  /** The number of the original in the write set; negative until the write set has the path to it. */
   number = -1;
   /** What the call gets in place of the original. */
   abstract readonly view: object;
@@ -35,7 +35,7 @@ export interface Drafts {
   view(value: unknown, parent: Draft | undefined, key: unknown): unknown;
   /** Undefined for a new object, and for a view of another call. */
   draftOf(view: object): Draft | undefined;
-  /** @throws TypeError if the record is written, so that a write would be lost */
+  /** @throws TypeError if the write set is written, so that a write would be lost */
   requireOpen(): void;
 }
 
@@ -50,7 +50,7 @@ export interface Edits {
   drop(original: unknown, weight?: number): void;
 }
 
-/** The traps that objects and arrays share. A record could not express what they refuse. */
+/** The traps that objects and arrays share. A write set could not express what they refuse. */
 export const sharedTraps: ProxyHandler<object> = { setPrototypeOf: () => false, preventExtensions: () => false };
 
 export function plainProperty(value: unknown): PropertyDescriptor {

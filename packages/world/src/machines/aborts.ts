@@ -1,5 +1,5 @@
 /** Ends executors during their turns, as a call does that takes too long or too much memory. */
-import { stepKind, type Abort, type Step } from "@synod/executor/internal";
+import { invocationKind, type Abort, type Invocation } from "@synod/executor/internal";
 import type { Caller, Setting } from "../protocol.ts";
 import type { CodeRun } from "./simulated-executor.ts";
 
@@ -13,7 +13,7 @@ export class Aborts {
   readonly #randomness: Setting["randomness"];
   readonly #mayFail: (run: CodeRun) => boolean;
   readonly #chance: number;
-  readonly #steps = new Set<string>();
+  readonly #invocations = new Set<string>();
   #areOver = false;
 
   /** @param mayFail whether the clients of the run can do without a call */
@@ -28,11 +28,11 @@ export class Aborts {
     const randomness = this.#randomness;
     if (this.#areOver || runs.length === 0 || !randomness.chance(this.#chance)) return undefined;
     const run = randomness.pick(runs);
-    const step = randomness.chance(causelessChance) ? undefined : run.step;
-    if (step !== undefined && (step[0] === stepKind.begin || !this.#mayFail(run))) return undefined;
-    if (step !== undefined) this.#steps.add(String(step));
+    const invocation = randomness.chance(causelessChance) ? undefined : run.invocation;
+    if (invocation !== undefined && (invocation[0] === invocationKind.begin || !this.#mayFail(run))) return undefined;
+    if (invocation !== undefined) this.#invocations.add(String(invocation));
     this.#setting.reached.count("executors-ended");
-    return { step, reason: "memory", detail: "the simulator has ended it", frames: "" };
+    return { invocation, reason: "memory", detail: "the simulator has ended it", frames: "" };
   };
 
   /** A client is told when the faults have ended. So have the aborts then. */
@@ -45,8 +45,8 @@ export class Aborts {
     return caller;
   }
 
-  /** Whether a step was blamed for the end of an executor. */
-  has(step: Step): boolean {
-    return this.#steps.has(String(step));
+  /** Whether an invocation was blamed for the end of an executor. */
+  has(invocation: Invocation): boolean {
+    return this.#invocations.has(String(invocation));
   }
 }

@@ -2,7 +2,14 @@
  * Finds out which runs of users' code the log has chosen, and in which order. A state of the machines has the number of the batches
  * that lead to it. It checks that an epoch has one executor, and that no answer leaves before its state is chosen.
  */
-import { commandStep, endOfList, readReply, type Item, type Roots, type Step } from "@synod/executor/internal";
+import {
+  commandInvocation,
+  endOfList,
+  readReply,
+  type Item,
+  type Roots,
+  type Invocation,
+} from "@synod/executor/internal";
 import { readCount, ReplyReader } from "@synod/replica/internal";
 import { ByteReader, crc32c } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
@@ -26,7 +33,7 @@ export interface ChosenBatch {
   readonly items: readonly Item[];
   readonly runs: readonly CodeRun[];
   /** The commands of clients, and the run of each. One that was refused or aborted may have none. */
-  readonly calls: readonly (AnsweredCall & { readonly step: Step; readonly run: CodeRun | undefined })[];
+  readonly calls: readonly (AnsweredCall & { readonly invocation: Invocation; readonly run: CodeRun | undefined })[];
 }
 
 export interface Judge {
@@ -106,12 +113,12 @@ export class Executions {
     const requests = requestsOf(taken, items);
     const calls = requests.flatMap(({ session, sequence, commands, replies }) =>
       commands.map((call, index) => {
-        const step = commandStep(session, sequence, index);
+        const invocation = commandInvocation(session, sequence, index);
         return {
           bytes: call,
           reply: replies[index],
-          step,
-          run: taken.runs.find((run) => String(run.step) === String(step)),
+          invocation,
+          run: taken.runs.find((run) => String(run.invocation) === String(invocation)),
         };
       }),
     );

@@ -1,5 +1,5 @@
 /** The judge of a user's machine. It never runs a command again, because that may use anything outside the state. */
-import { readClock, stepKind, type Roots } from "@synod/executor/internal";
+import { readClock, invocationKind, type Roots } from "@synod/executor/internal";
 import { readCallName, readOutcome, type MachineDefinition } from "@synod/machines/internal";
 import { messageOf, RefusalError } from "@synod/replica/internal";
 import { readValue as readPlainData, writeExact as writePlainData } from "@synod/values/internal";
@@ -11,7 +11,7 @@ import { load } from "./loaded.ts";
 import { showCall } from "./show.ts";
 import type { CodeRun } from "./simulated-executor.ts";
 
-/** One step of a machine that has taken effect. */
+/** One invocation of a machine that has taken effect. */
 export interface Execution {
   readonly kind: "initial" | "migrate" | "command" | "timer";
   /** The name of the command, or `initial` or `migrate`. */
@@ -22,7 +22,7 @@ export interface Execution {
   readonly error?: Error;
   /** What the command got as `now`. */
   readonly now: number;
-  /** The version of the machine after this step. */
+  /** The version of the machine after this invocation. */
   readonly version: number;
   readonly slot: number;
 }
@@ -51,12 +51,12 @@ export class Invariant implements Judge {
     const { machine, roots, report } = this.#options;
     this.#state = roots()?.[0];
     for (const run of batch.runs) {
-      const { step: [kind, , id = 0] = [], code, end } = run;
+      const { invocation: [kind, , id = 0] = [], code, end } = run;
       if (end !== undefined && "error" in end && end.error instanceof RefusalError)
         return report("machine", `${end.error.message}; here, add it to the option machines of testMachine`);
-      if (kind === stepKind.command) this.#command(run, batch);
+      if (kind === invocationKind.command) this.#command(run, batch);
       else if (code?.name !== machine.name) continue;
-      else if (kind === stepKind.begin) this.#begin(code, batch);
+      else if (kind === invocationKind.begin) this.#begin(code, batch);
       else this.#timer(id, run, batch);
     }
   }

@@ -2,7 +2,7 @@
  * Judges executors by a model that runs the same calls on plain objects, in the order in which they were chosen. It takes the time
  * and the random numbers of each call from the run that was chosen. Answers, timers and the journals must equal its own.
  */
-import { stepKind } from "@synod/executor/internal";
+import { invocationKind } from "@synod/executor/internal";
 import { readCallName, readOutcome, readyQuery, QuotaExceeded } from "@synod/machines/internal";
 import type { CallName, MachineDefinition } from "@synod/machines/internal";
 import { messageOf, utf8 } from "@synod/replica/internal";
@@ -61,8 +61,8 @@ export class Model implements Judge {
         ),
       );
     }
-    for (const { bytes, reply, run, step } of calls) {
-      if (reply !== undefined && run === undefined && !this.#aborts.has(step))
+    for (const { bytes, reply, run, invocation } of calls) {
+      if (reply !== undefined && run === undefined && !this.#aborts.has(invocation))
         this.#report("model", `the command ${readCall(new ByteReader(bytes, 1)).shown} has an answer, but has not run`);
     }
     this.#states.push(this.#machines);
@@ -99,11 +99,11 @@ export class Model implements Judge {
       : undefined;
   }
 
-  #run({ step, code, call }: CodeRun, asked: AnsweredCall | undefined): void {
-    if (step === undefined) return this.#deadLetter(Object(call?.input), code?.name ?? "");
-    if (step[0] === stepKind.command) return asked && this.#command(asked);
+  #run({ invocation, code, call }: CodeRun, asked: AnsweredCall | undefined): void {
+    if (invocation === undefined) return this.#deadLetter(Object(call?.input), code?.name ?? "");
+    if (invocation[0] === invocationKind.command) return asked && this.#command(asked);
     if (code === undefined) return this.#report("model", "a timer is of no known machine");
-    if (step[0] === stepKind.timer) return this.#timer(code.name, step[2]);
+    if (invocation[0] === invocationKind.timer) return this.#timer(code.name, invocation[2]);
     this.#begin(code);
   }
 
@@ -149,7 +149,10 @@ export class Model implements Judge {
     const machine = letter.machine;
     const id = Number(letter.id);
     if (this.#dueTimer(machine, id) === undefined) return;
-    if (this.#failedTimer !== `${machine} ${id}` && !this.#aborts.has([stepKind.timer, crc32c(utf8(machine)), id]))
+    if (
+      this.#failedTimer !== `${machine} ${id}` &&
+      !this.#aborts.has([invocationKind.timer, crc32c(utf8(machine)), id])
+    )
       this.#report("timers", `timer ${id} of ${machine} becomes a dead letter, but has not failed`);
     this.#change(withoutTimer(this.#machines, machine, id), {
       machine: queues,

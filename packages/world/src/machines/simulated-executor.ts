@@ -1,6 +1,6 @@
 /** The real executor of a node, in the simulator's thread. Its turns take time, it may end during one, and it tells what it has run. */
-import { Executor, stepKind } from "@synod/executor/internal";
-import type { ExecutorLink, Abort, Step, Turn, TurnResult } from "@synod/executor/internal";
+import { Executor, invocationKind } from "@synod/executor/internal";
+import type { ExecutorLink, Abort, Invocation, Turn, TurnResult } from "@synod/executor/internal";
 import type { CommandContext, MachineDefinition, Need } from "@synod/machines/internal";
 import { utf8 } from "@synod/replica/internal";
 import { crc32c } from "@synod/wire";
@@ -12,7 +12,7 @@ import { withGlobals } from "./globals.ts";
 /** One run of users' code that may change machines. */
 export interface CodeRun {
   /** Undefined for the command that makes a dead letter of a timer. */
-  readonly step: Step | undefined;
+  readonly invocation: Invocation | undefined;
   code: MachineDefinition | undefined;
   /** What the outermost command got; undefined if none was called. */
   call?: { readonly name: string; readonly input: unknown; readonly now: number };
@@ -45,7 +45,7 @@ export interface SimulatedExecutorOptions {
 }
 
 /** The time of a run of users' code. With the longest, a turn has no time for all calls. */
-const stepsMs = [0, 0, 0.1, 4];
+const invocationsMs = [0, 0, 0.1, 4];
 /** The most time for the messages of a turn. */
 const delaysMs = [0.1, 0.1, 0.1, 2, 2, 20];
 
@@ -53,7 +53,7 @@ export class SimulatedExecutor implements ExecutorLink {
   code: readonly Need[];
   readonly #options: SimulatedExecutorOptions;
   readonly #code: readonly MachineDefinition[];
-  readonly #stepMs: number;
+  readonly #invocationMs: number;
   #executor: Executor | undefined;
   /** The runs of the present turn, and its time so far. */
   #runs: CodeRun[] = [];
@@ -65,7 +65,7 @@ export class SimulatedExecutor implements ExecutorLink {
     this.#options = options;
     this.#code = [...new Map([...builtInMachines, ...options.code].map((each) => [each.name, each])).values()];
     this.code = this.#code.map(({ name, version }) => ({ machine: name, version }));
-    this.#stepMs = options.randomness.pick(stepsMs);
+    this.#invocationMs = options.randomness.pick(invocationsMs);
   }
 
   run(turn: Turn, done: (outcome: TurnResult | Abort) => void): void {
@@ -93,7 +93,7 @@ export class SimulatedExecutor implements ExecutorLink {
         random: this.#random,
         heapBytes: Infinity,
         pieceBytes,
-        enter: (...step) => this.#enter(step),
+        enter: (...invocation) => this.#enter(invocation),
       },
     );
   }
@@ -105,16 +105,17 @@ export class SimulatedExecutor implements ExecutorLink {
     return value;
   }
 
-  #enter(step: Step): void {
-    const [kind, first] = step;
-    if (kind === stepKind.none || this.#open.length > 1) {
+  #enter(invocation: Invocation): void {
+    const [kind, first] = invocation;
+    if (kind === invocationKind.none || this.#open.length > 1) {
       const run = this.#open.pop();
-      if (run !== undefined && run.step?.[0] !== stepKind.query) this.#runs.push(run);
+      if (run !== undefined && run.invocation?.[0] !== invocationKind.query) this.#runs.push(run);
       return;
     }
-    this.#spentMs += this.#stepMs;
-    const code = kind === stepKind.begin ? this.#code.find(({ name }) => crc32c(utf8(name)) === first) : undefined;
-    this.#open.push({ step, code, draws: [] });
+    this.#spentMs += this.#invocationMs;
+    const code =
+      kind === invocationKind.begin ? this.#code.find(({ name }) => crc32c(utf8(name)) === first) : undefined;
+    this.#open.push({ invocation, code, draws: [] });
   }
 
   #observed(code: MachineDefinition): MachineDefinition {
@@ -122,9 +123,9 @@ export class SimulatedExecutor implements ExecutorLink {
       name,
       (state: object, input: unknown, context: CommandContext): unknown => {
         const call = (): unknown => Reflect.apply(command, code.commands, [state, input, context]);
-        const run = this.#open.at(-1) ?? { step: undefined, code, draws: [] };
+        const run = this.#open.at(-1) ?? { invocation: undefined, code, draws: [] };
         if (run.call !== undefined) return call();
-        if (run.step === undefined) this.#runs.push(run);
+        if (run.invocation === undefined) this.#runs.push(run);
         run.code = code;
         run.call = { name, input, now: context.now };
         return this.#ended(run, state, call);

@@ -1,4 +1,4 @@
-import { Dispatcher, type ExecutorLink, stepKind, type Turn } from "@synod/executor/internal";
+import { Dispatcher, type ExecutorLink, invocationKind, type Turn } from "@synod/executor/internal";
 import { expect, test } from "vitest";
 import type { HostingParts } from "../../src/machines/hosting.ts";
 import { machineCast } from "../../src/machines/machine-cast.ts";
@@ -41,13 +41,15 @@ test.for<[string, Parameters<typeof withTurns>[0], string]>([
   expect(runOf({ seed: 1, faults: ["none"] }, withTurns(change)).violation?.checker).toBe(checker);
 });
 
-test("a turn ends although hundreds of its steps end their executors", () => {
+test("a turn ends although hundreds of its invocations end their executors", () => {
   let hasEnded = false;
   const dispatcher: HostingParts["dispatcher"] = (options) => {
     const run: ExecutorLink["run"] = (turn, done) => {
       const { length } = turn.aborts;
       if ((hasEnded ||= length === 200)) return options.executor.run(turn, done);
-      options.after(1, () => done({ step: [stepKind.query, length, 0], reason: "time", detail: "", frames: "" }));
+      options.after(1, () =>
+        done({ invocation: [invocationKind.query, length, 0], reason: "time", detail: "", frames: "" }),
+      );
     };
     return new Dispatcher({ ...options, executor: { code: options.executor.code, run } });
   };

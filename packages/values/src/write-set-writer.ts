@@ -1,14 +1,14 @@
-/** Writes the edits of drafts as a record (see `writes.ts`), and estimates by how much they grow the state. */
+/** Writes the edits of drafts as a write set (see `writes.ts`), and estimates by how much they grow the state. */
 import type { ByteWriter } from "@synod/wire";
 import { asMember, type Draft, type Drafts, type Edits } from "./drafts/draft.ts";
 import type { Holders } from "./holders.ts";
 import { ItemWriter } from "./items.ts";
 import { freedBytes, primitiveBytes, type Loss } from "./memory.ts";
 import { isObject } from "./plain-data.ts";
-import { stepOf, type Place } from "./refusal.ts";
+import { segmentOf, type Place } from "./refusal.ts";
 import { edit, oldTag } from "./writes.ts";
 
-export class RecordWriter extends ItemWriter implements Edits {
+export class WriteSetWriter extends ItemWriter implements Edits {
   readonly #writer: ByteWriter;
   readonly #drafts: Drafts;
   #numbered = 0;
@@ -48,7 +48,7 @@ export class RecordWriter extends ItemWriter implements Edits {
 
   /** The new values so far. */
   get places(): readonly Place[] {
-    return (this.#suspects ?? []).map(({ target, key, value }) => [pathOf(target) + stepOf(key), value]);
+    return (this.#suspects ?? []).map(({ target, key, value }) => [pathOf(target) + segmentOf(key), value]);
   }
 
   grow(sizeBytes: number): void {
@@ -61,7 +61,7 @@ export class RecordWriter extends ItemWriter implements Edits {
     dropped.set(original, { weight, places: (dropped.get(original)?.places ?? 0) + 1 });
   }
 
-  /** Completes the record, if it has an edit. Returns the growth in bytes. */
+  /** Completes the write set, if it has an edit. Returns the growth in bytes. */
   end(holders: Holders | undefined): number {
     if (this.#numbered === 0) return 0;
     const writer = this.#writer;
@@ -86,7 +86,7 @@ export class RecordWriter extends ItemWriter implements Edits {
     this.#tagged(oldTag.number, draft.number);
   }
 
-  /** Writes the steps to a draft that are still missing. A path can be longer than the stack is deep. */
+  /** Writes the segments to a draft that are still missing. A path can be longer than the stack is deep. */
   #reach(goal: Draft): void {
     const waiting = [goal];
     for (let draft = waiting.pop(); draft !== undefined; draft = waiting.pop()) {
@@ -94,11 +94,11 @@ export class RecordWriter extends ItemWriter implements Edits {
       const keyDraft = isObject(key) ? this.#drafts.draftOf(key) : undefined;
       if (parent !== undefined && parent.number < 0) waiting.push(draft, parent);
       else if (keyDraft !== undefined && keyDraft.number < 0) waiting.push(draft, keyDraft);
-      else this.#step(draft, keyDraft);
+      else this.#segment(draft, keyDraft);
     }
   }
 
-  #step(draft: Draft, keyDraft: Draft | undefined): void {
+  #segment(draft: Draft, keyDraft: Draft | undefined): void {
     const { parent, key } = draft;
     if (parent === undefined) this.#tagged(oldTag.root, Number(key));
     else if (key === asMember) {
@@ -139,6 +139,6 @@ export class RecordWriter extends ItemWriter implements Edits {
 
 export function pathOf(draft: Draft | undefined): string {
   let path = "";
-  for (let each = draft; each?.parent !== undefined; each = each.parent) path = stepOf(each.key) + path;
+  for (let each = draft; each?.parent !== undefined; each = each.parent) path = segmentOf(each.key) + path;
   return `state${path}`;
 }

@@ -1,7 +1,7 @@
 /** The queries that an executor answers itself, about any machine. They run no code of users. */
 import { RefusalError } from "@synod/replica/internal";
 import { builtInMachines } from "@synod/workflows/internal";
-import type { Machines } from "../machines.ts";
+import type { Machines } from "./machines.ts";
 import { StatePages, type StatePage, type StateRequest } from "./state-pages.ts";
 
 /** Stands for the machine in these queries. No machine can have this name. */

@@ -59,7 +59,7 @@ interface Bookmark {
   /** The number of all keys when it was made. */
   readonly size: number;
   /** The key at `position`. */
-  step: IteratorResult<unknown>;
+  current: IteratorResult<unknown>;
   position: number;
 }
 
@@ -103,12 +103,12 @@ export class StatePages {
     const isValid = kept?.position === from && nowMs < kept.untilMs;
     const bookmark = isValid ? kept : { ...bookmarkAt(container, from), untilMs };
     const entries: StateEntry[] = [];
-    for (; bookmark.step.done !== true && entries.length < limit; bookmark.step = bookmark.keys.next()) {
-      const pair = pairOf(container, bookmark.step.value);
+    for (; bookmark.current.done !== true && entries.length < limit; bookmark.current = bookmark.keys.next()) {
+      const pair = pairOf(container, bookmark.current.value);
       // It may have been deleted since the last page.
       if (pair !== undefined) entries.push(this.#entry(pair, bookmark.position++, container));
     }
-    const next = bookmark.step.done === true ? undefined : bookmark.position;
+    const next = bookmark.current.done === true ? undefined : bookmark.position;
     if (next === undefined) this.#bookmarks.delete(container);
     else this.#bookmarks.set(container, bookmark);
     return { size: sizeOf(container) ?? bookmark.size, entries, next };
@@ -140,8 +140,8 @@ export class StatePages {
     const values = [value];
     let weight = 0;
     for (const each of values) {
-      const isRecord = isObject(each) && valueKindOf(each) === "object";
-      const size = isRecord ? (this.#countProperties(each) ?? Infinity) : (sizeOf(each) ?? 0);
+      const isPlainObject = isObject(each) && valueKindOf(each) === "object";
+      const size = isPlainObject ? (this.#countProperties(each) ?? Infinity) : (sizeOf(each) ?? 0);
       weight += itemWeight + (typeof each === "bigint" ? each.toString(16).length : size);
       if (weight > smallWeight) return false;
       if (isObject(each) && !(each instanceof Uint8Array)) values.push(...itemsOf(each, kindOf(each)));
@@ -168,8 +168,8 @@ function pairAt(container: unknown, key: StateKey): Pair | undefined {
   const text = String(key);
   const number = /^#?\d+$/.test(String(key)) ? Number(String(key).replace("#", "")) : undefined;
   const atPosition = (): Pair | undefined => {
-    const step = number === undefined ? undefined : bookmarkAt(container, number).step;
-    return step === undefined || step.done === true ? undefined : pairOf(container, step.value);
+    const current = number === undefined ? undefined : bookmarkAt(container, number).current;
+    return current === undefined || current.done === true ? undefined : pairOf(container, current.value);
   };
   if (Array.isArray(container) || container instanceof Set) return atPosition();
   if (text.startsWith("#")) return pairOf(container, key) ?? atPosition();
@@ -186,13 +186,13 @@ function pairOf(container: object, key: unknown): Pair | undefined {
 function bookmarkAt(container: object, position: number): Bookmark {
   if (Array.isArray(container)) {
     const keys = indexesFrom(container, position);
-    return { keys, size: container.length, step: keys.next(), position };
+    return { keys, size: container.length, current: keys.next(), position };
   }
   const all = container instanceof Map || container instanceof Set ? container : Object.keys(container);
   const keys = Array.isArray(all) ? all.values() : all.keys();
-  let step: IteratorResult<unknown> = keys.next();
-  for (let skipped = 0; skipped < position && step.done !== true; skipped++) step = keys.next();
-  return { keys, size: sizeOf(all) ?? 0, step, position };
+  let current: IteratorResult<unknown> = keys.next();
+  for (let skipped = 0; skipped < position && current.done !== true; skipped++) current = keys.next();
+  return { keys, size: sizeOf(all) ?? 0, current, position };
 }
 
 function* indexesFrom(array: readonly unknown[], from: number): Generator<number, void> {

@@ -1,6 +1,6 @@
-/** Tells the host which code of users runs, so that the next executor knows which step has ended this one. */
+/** Tells the host which code of users runs, so that the next executor knows which invocation has ended this one. */
 import { CallAborted } from "@synod/machines/internal";
-import { stepKind, type Abort, type ExecutorHost, type Step } from "./turn.ts";
+import { invocationKind, type Abort, type ExecutorHost, type Invocation } from "./turn.ts";
 
 /** An aborted query also fails for those who ask the same just afterwards, such as its subscribers. */
 const rememberedMs = 5000;
@@ -12,18 +12,18 @@ export interface Usage {
   aborts: number;
 }
 
-const noStep: Step = [stepKind.none, 0, 0];
+const noInvocation: Invocation = [invocationKind.none, 0, 0];
 
-export class Steps {
+export class Invocations {
   readonly #host: ExecutorHost;
   readonly #notify: (notice: string) => void;
   #aborts: readonly Abort[] = [];
   #forgetsAtMs = 0;
-  #present = noStep;
-  /** The aborts whose steps have failed here. */
+  #present = noInvocation;
+  /** The aborts whose invocations have failed here. */
   readonly #met = new Set<Abort>();
   #usage = new Map<string, Usage>();
-  /** The machine of the last steps. Reading the clock for each of them would cost a small command 4 %. */
+  /** The machine of the last invocations. Reading the clock for each of them would cost a small command 4 %. */
   #timed: { readonly machine: string; readonly usage: Usage; readonly sinceMs: number } | undefined;
 
   constructor(host: ExecutorHost, notify: (notice: string) => void) {
@@ -31,12 +31,12 @@ export class Steps {
     this.#notify = notify;
   }
 
-  /** Grows when a step fails that has ended an executor. */
+  /** Grows when an invocation fails that has ended an executor. */
   get abortedCount(): number {
     return this.#met.size;
   }
 
-  /** Called after the last step of a turn. */
+  /** Called after the last invocation of a turn. */
   stopTiming(nowMs: number): void {
     if (this.#timed !== undefined) this.#timed.usage.callMs += nowMs - this.#timed.sinceMs;
     this.#timed = undefined;
@@ -49,7 +49,7 @@ export class Steps {
     return usage;
   }
 
-  /** Called only before a turn. If a slow turn forgot an abort, it would run that step again, and never end. */
+  /** Called only before a turn. If a slow turn forgot an abort, it would run that invocation again, and never end. */
   remember(aborts: readonly Abort[]): void {
     if (aborts.length > 0) {
       this.#aborts = aborts;
@@ -59,16 +59,16 @@ export class Steps {
 
   /**
    * @param call such as "bid", or "migrate"
-   * @throws CallAborted if this step has ended an executor, or runs out of stack; otherwise what `work` throws
+   * @throws CallAborted if this invocation has ended an executor, or runs out of stack; otherwise what `work` throws
    */
-  run<Result>(step: Step, machine: string, call: string, work: () => Result): Result {
-    const abort = this.#aborts.length === 0 ? undefined : this.#abortOf(step);
+  run<Result>(invocation: Invocation, machine: string, call: string, work: () => Result): Result {
+    const abort = this.#aborts.length === 0 ? undefined : this.#abortOf(invocation);
     if (abort !== undefined) throw this.#failureOf(abort, machine, call);
     const outer = this.#present;
     // A machine may begin within a command, whose time then includes that.
-    const usage = outer === noStep ? this.#time(machine) : this.#usageOf(machine);
+    const usage = outer === noInvocation ? this.#time(machine) : this.#usageOf(machine);
     usage.calls += 1;
-    this.#enter(step);
+    this.#enter(invocation);
     try {
       return work();
     } catch (failure) {
@@ -97,9 +97,9 @@ export class Steps {
     return usage;
   }
 
-  #enter(step: Step): void {
-    this.#present = step;
-    this.#host.enter(step[0], step[1], step[2]);
+  #enter(invocation: Invocation): void {
+    this.#present = invocation;
+    this.#host.enter(invocation[0], invocation[1], invocation[2]);
   }
 
   /** Its caller has often stopped waiting, so the log gets it too. */
@@ -112,7 +112,7 @@ export class Steps {
     return failure;
   }
 
-  #abortOf(step: Step): Abort | undefined {
-    return this.#aborts.find((abort) => abort.step?.every((number, index) => number === step[index]));
+  #abortOf(invocation: Invocation): Abort | undefined {
+    return this.#aborts.find((abort) => abort.invocation?.every((number, index) => number === invocation[index]));
   }
 }
