@@ -1,5 +1,5 @@
 /** The names that only Synod's own packages use. They may change in any release. */
-export { abortedBy, onAbort, type Signal } from "./abort-listeners.ts";
+export { abortedBy, onAbort, type Signal } from "./options/abort-listeners.ts";
 export {
   admit,
   afterEarlierSteps,
@@ -8,10 +8,10 @@ export {
   type CallOptions,
   type QueryOptions,
   type WithAnySignal,
-} from "./admission.ts";
-export { abortWithoutContext, inContext, withoutContext } from "./async-context.ts";
-export { promiseForCaller } from "./caller-stack.ts";
-export type { ClientOf, QueryOf } from "./client-types.ts";
+} from "./options/admission.ts";
+export { abortWithoutContext, inContext, withoutContext } from "./waiting/async-context.ts";
+export { promiseForCaller } from "./errors/caller-stack.ts";
+export type { ClientOf, QueryOf } from "./machines/client-types.ts";
 export {
   BarrierMissed,
   Cancelled,
@@ -33,8 +33,8 @@ export {
   UnreadableReply,
   WrongService,
   type ClientError,
-} from "./errors.ts";
-export { escaped, visible } from "./escapes.ts";
+} from "./errors/errors.ts";
+export { escaped, visible } from "./errors/escapes.ts";
 export {
   queryOptions,
   rejectUnknown,
@@ -43,14 +43,15 @@ export {
   warnOfMisspelled,
   warnOnce,
   type Known,
-} from "./known-options.ts";
-export { leavable } from "./leavable.ts";
-export { command, pauseMs, rethrow, until, type Link } from "./link.ts";
-export { answerOf, MachineCalls } from "./machine-calls.ts";
-export type { MachineSession } from "./machine-session.ts";
-export { nearest } from "./nearest.ts";
-export { amountOf, showValue } from "./numbers.ts";
-export { passed, pause } from "./pause.ts";
+} from "./options/known-options.ts";
+export { leavable } from "./waiting/leavable.ts";
+export { command, pauseMs, rethrow, until, type Link } from "./machines/link.ts";
+export { answerOf } from "./machines/call.ts";
+export { MachineCalls } from "./machines/machine-calls.ts";
+export type { MachineSession } from "./machines/machine-session.ts";
+export { nearest } from "./options/nearest.ts";
+export { amountOf, showValue } from "./options/numbers.ts";
+export { passed, pause } from "./waiting/pause.ts";
 export {
   answerTo,
   both,
@@ -63,7 +64,7 @@ export {
   Wait,
   type Routine,
   type RoutineStream,
-} from "./routine.ts";
-export { requireWanted, SharedCall } from "./shared-call.ts";
-export { TaggedError } from "./tagged-error.ts";
-export { idleTickMs, rareTickMs, realTime, whenLate, type Time } from "./time.ts";
+} from "./waiting/routine.ts";
+export { requireWanted, SharedCall } from "./waiting/shared-call.ts";
+export { TaggedError } from "./errors/tagged-error.ts";
+export { idleTickMs, rareTickMs, realTime, whenLate, type Time } from "./waiting/time.ts";

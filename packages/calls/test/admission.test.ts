@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { admit, afterEarlierSteps } from "../src/admission.ts";
-import { Timeout } from "../src/errors.ts";
+import { admit, afterEarlierSteps } from "../src/options/admission.ts";
+import { Timeout } from "../src/errors/errors.ts";
 
 test("a deadline from the environment counts as a number, because it is added to the time", () => {
   expect(admit({ deadlineMs: "5000" as never })).toBe(5000);

@@ -1,8 +1,8 @@
 import { getEventListeners } from "node:events";
 import { expect, test } from "vitest";
-import { abortedBy } from "../src/abort-listeners.ts";
-import { leavable } from "../src/leavable.ts";
-import { passed } from "../src/pause.ts";
+import { abortedBy } from "../src/options/abort-listeners.ts";
+import { leavable } from "../src/waiting/leavable.ts";
+import { passed } from "../src/waiting/pause.ts";
 
 const stoppedTime = { now: () => 0, every: () => () => undefined };
 

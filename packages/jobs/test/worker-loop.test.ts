@@ -26,7 +26,7 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
         readCallName(reader);
         sent.push({ report: readPlainData(reader), resolve, reject });
       },
-      submitQuery: (_encode, _decode, resolve) => resolve([2, { answer: true }] as never),
+      submitQuery: (_encode, _decode, resolve) => resolve({ answer: true } as never),
     },
     time: { now: () => clock.nowMs, every: (_ms, run) => ((tick = run), () => undefined) },
     isClosed: () => false,

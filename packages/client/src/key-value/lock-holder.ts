@@ -54,7 +54,7 @@ export function* holderOf(link: LockLink, name: string, signal?: AbortSignal): R
   return (yield* nextOf(tellHolders(link, name, signal)))?.by;
 }
 
-/** The same as `tellHolders`, which ends when the client closes or the signal fires. */
+/** Runs `tellHolders` until the client closes or the signal fires. */
 export function* tellHoldersUntil(link: LockLink, name: string, signal: AbortSignal): RoutineStream<Holding> {
   try {
     yield* tellHolders(link, name, signal);

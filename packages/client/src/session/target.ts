@@ -105,7 +105,7 @@ export class Target {
     return this.#replicaNode;
   }
 
-  /** The same for reads that accept any age. They stay with the named replica if it is only too old for other reads. */
+  /** The replica for reads that accept any age. They stay with the named replica if it is only too old for other reads. */
   anyAgeReplica(now: number): number {
     const isAsked = !this.staysAtLeader && this.#onlyLearner === undefined && now >= this.#isSilentUntil;
     return isAsked && this.#reachable.includes(this.#namedReplica) ? this.#namedReplica : this.replica;

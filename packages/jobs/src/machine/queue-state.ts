@@ -1,5 +1,5 @@
 /**
- * The state of the queues, and the transitions of a job:
+ * The state of the queues, and the stages of a job:
  *
  *     add --> blocked --> delayed --> waiting --> active --> completed --> forgotten
  *                            ^         ^   ^        |
@@ -19,7 +19,7 @@ export type Stage = "blocked" | "delayed" | "waiting" | "active" | "dead" | "com
 
 export interface StoredJob {
   readonly id: string;
-  /** Replicas never decode it. It is a string, because a command would get a copy of bytes. */
+  /** Only workers decode it. It is a string, because a command would get a copy of bytes. */
   data: string;
   /** What a schema has made of the data, or `sameAsData`. Missing until a schema has checked them. */
   output?: string;

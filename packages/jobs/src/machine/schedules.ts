@@ -3,8 +3,8 @@
  *
  *     define --> unplanned --plan--> planned --timer--> due --start--> unplanned
  *
- * It never reads a rule, because the time zone data of the replicas may differ. Clients compute the next time from the rule and
- * the cluster's clock, and the first `plan` counts.
+ * It stores a rule as text, and never reads it. Clients compute the next time from the rule and the cluster's clock, and the first
+ * `plan` counts.
  */
 import { defineMachine, type CommandContext, pageByName, requireText, requireWhole } from "@synod/machines/internal";
 import { jobLimits } from "./limits.ts";

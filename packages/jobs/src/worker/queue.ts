@@ -22,7 +22,7 @@ export interface QueueOptions<Data = unknown, Input = Data> extends JobOptions {
   readonly schema?: StandardSchema<Input, Data> | undefined;
   /** `add` fails with QueueFull at this many jobs, including dead letters and kept ids; 1,000,000 by default. */
   readonly maxJobs?: number | undefined;
-  /** The same for the bytes of their data and ids; 256 MiB by default. */
+  /** `add` fails with QueueFull at this many bytes of data and ids; 256 MiB by default. */
   readonly maxBytes?: number | undefined;
 }
 

@@ -22,6 +22,7 @@ import {
 import type { Routine, Link } from "@synod/calls/internal";
 import { jobLimits } from "../machine/limits.ts";
 import { queues, type TakenJob, type WorkerReport } from "../machine/queues.ts";
+import { LeaseClock } from "./lease-clock.ts";
 
 export interface WorkerSettings {
   readonly queue: string;
@@ -66,10 +67,6 @@ interface Handlers {
 
 /** This many ids and errors fit into one command, even with 6 bytes for each character. */
 const maxOutcomes = 400;
-/** A worker extends its lease this often within the timeout. */
-const extensions = 3;
-/** A worker gives up its jobs after this share of the timeout, because its timer may be late and its clock slow. */
-const trustedShare = 0.8;
 /** A worker that must leave room for a suspect asks for jobs again after this time, or when one of its jobs ends. */
 const limitedMs = 500;
 const tooSlow = "its worker did not reach the cluster within visibilityTimeoutMs";
@@ -90,17 +87,12 @@ export class WorkerLoop {
   #lease = 0;
   /** The generation of the cluster that has given the lease. */
   #generation: number | undefined;
-  /** When the last answered command was sent. The lease lasts at least the timeout from then. */
-  #extendedAt = 0;
-  #tickedAt = 0;
-  /** When a tick last came so late that the process must have been blocked. */
-  #blockedAt = -Infinity;
+  readonly #clock: LeaseClock;
   #limitedUntil = 0;
   #hasWaiting = false;
   #mustAsk = false;
   #isWatching = false;
   #changed = new Wait();
-  #stopTicks: (() => void) | undefined;
   /** Fires when the worker takes no more jobs. */
   readonly #closing = new AbortController();
   /** Fires when the worker sends no more commands. */
@@ -111,6 +103,7 @@ export class WorkerLoop {
     this.#link = link;
     this.#settings = settings;
     this.#handlers = handlers;
+    this.#clock = new LeaseClock(link.time, settings.visibilityTimeoutMs);
     handlers.returned = () => this.#changed.end();
     run(this.#work(), () => this.#over.end(), rethrow);
   }
@@ -151,7 +144,7 @@ export class WorkerLoop {
       this.#changed = new Wait();
       const isClosing = this.#closing.signal.aborted;
       if (isClosing && this.#lease === 0) break;
-      const mustExtend = this.#lease !== 0 && this.#leaseAge >= this.#settings.visibilityTimeoutMs / extensions;
+      const mustExtend = this.#lease !== 0 && this.#clock.mustExtend;
       const hasNews = this.#ended.length + this.#taken.length + this.#cleared.length > 0;
       if (this.#wantsJobs || mustExtend || hasNews) yield* this.#report();
       else {
@@ -185,16 +178,6 @@ export class WorkerLoop {
   get #wantsJobs(): boolean {
     const mayGetOne = this.#hasWaiting || this.#mustAsk;
     return mayGetOne && this.#room > 0 && (this.#lease === 0 || this.#link.time.now() >= this.#limitedUntil);
-  }
-
-  /** Whether the process was blocked since the last extension. If not, a late extension is the fault of an outage. */
-  get #wasBlocked(): boolean {
-    const sinceTickMs = this.#link.time.now() - this.#tickedAt;
-    return this.#blockedAt > this.#extendedAt || sinceTickMs >= this.#settings.visibilityTimeoutMs / extensions;
-  }
-
-  get #leaseAge(): number {
-    return this.#link.time.now() - this.#extendedAt;
   }
 
   *#report(): Routine<void> {
@@ -235,7 +218,7 @@ export class WorkerLoop {
       this.#taken = [...this.#taken.slice(released.length), ...jobs];
       this.#hasWaiting = hasWaiting;
       this.#limitedUntil = isLimited ? sentAt + limitedMs : 0;
-      this.#extendedAt = sentAt;
+      this.#clock.extend(sentAt);
       if (lease !== report.lease) this.#generation = this.#link.generation?.();
       // A lease that covers only jobs which the worker does not know must expire.
       this.#setLease(this.#running.size + this.#ended.length + this.#taken.length > 0 ? lease : 0);
@@ -250,11 +233,11 @@ export class WorkerLoop {
 
   /** After a late answer, as in a failover, the lease is extended first. If that is late, too, the timeout is too short. */
   #startTaken(wereHeldBack: boolean): void {
-    const share = this.#leaseAge / this.#settings.visibilityTimeoutMs;
-    if (!wereHeldBack && share >= 1 / extensions) return;
+    const { mustExtend, isTrusted } = this.#clock;
+    if (!wereHeldBack && mustExtend) return;
     for (const job of this.#taken.splice(0)) {
       const attempt: Attempt = { job, lost: new AbortController() };
-      if (share < trustedShare) this.#start(attempt);
+      if (isTrusted) this.#start(attempt);
       else this.#giveUp(attempt, tooSlow, "released");
     }
   }
@@ -294,7 +277,7 @@ export class WorkerLoop {
   /** Earlier handlers may have blocked the process, so that no tick has noticed the end of the lease. */
   #mayStart(attempt: Attempt): boolean {
     if (!this.#running.has(attempt)) return false;
-    if (this.#leaseAge < this.#settings.visibilityTimeoutMs) return true;
+    if (!this.#clock.hasExpired) return true;
     this.#giveUp(attempt, tooSlow, "released");
     return false;
   }
@@ -306,27 +289,14 @@ export class WorkerLoop {
   }
 
   #setLease(lease: number): void {
-    if (this.#lease === 0) this.#tickedAt = this.#link.time.now();
     this.#lease = lease;
-    if (lease !== 0) this.#stopTicks ??= this.#link.time.every(this.#tickMs, () => this.#tick());
-    else {
-      this.#stopTicks?.();
-      this.#stopTicks = undefined;
-    }
-  }
-
-  get #tickMs(): number {
-    return Math.min(250, this.#settings.visibilityTimeoutMs / 20);
+    if (lease === 0) this.#clock.stop();
+    else this.#clock.start(() => this.#tick());
   }
 
   #tick(): void {
     if (this.#link.isClosed()) return this.#halt("its cluster was closed");
-    const nowMs = this.#link.time.now();
-    if (nowMs - this.#tickedAt >= this.#settings.visibilityTimeoutMs / extensions) this.#blockedAt = nowMs;
-    this.#tickedAt = nowMs;
-    if (this.#leaseAge >= trustedShare * this.#settings.visibilityTimeoutMs) {
-      this.#giveUpRunning(tooSlow, this.#wasBlocked ? "lost" : "released");
-    }
+    if (!this.#clock.isTrusted) this.#giveUpRunning(tooSlow, this.#clock.wasBlocked ? "lost" : "released");
     this.#changed.end();
   }
 
@@ -345,7 +315,7 @@ export class WorkerLoop {
   /** The cluster takes an expired lease for a death. So the worker tells it which of the jobs cannot have been the cause. */
   #loseExpired(): void {
     const attempts = [...this.#running, ...this.#ended];
-    const innocent = this.#wasBlocked ? this.#ended.filter(({ outcome }) => outcome === "released") : attempts;
+    const innocent = this.#clock.wasBlocked ? this.#ended.filter(({ outcome }) => outcome === "released") : attempts;
     this.#cleared.push(...innocent.map(({ job }) => job.id), ...this.#taken.map(({ id }) => id));
     this.#loseAll("its visibility timeout has passed");
   }

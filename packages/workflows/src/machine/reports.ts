@@ -35,7 +35,7 @@ export function advance(all: Workflows, report: RunReport, context: WorkflowCont
   return { status: run.state === "waiting" ? "waiting" : "over", arrivals: [] };
 }
 
-/** The same for a report that a full cluster accepts, too. */
+/** `advance` for a report that ends a run. It has a name of its own, so that a full cluster accepts it. */
 export function finish(all: Workflows, report: RunReport, context: WorkflowContext): Receipt {
   if (!makesRoom(report)) throw new TypeError("finish: expected a report that ends a run, and starts nothing");
   return advance(all, report, context);

@@ -3,9 +3,10 @@
  * trial replays find out. They perform nothing: each step that has no stored outcome gives `undefined`.
  */
 import type { Routine } from "@synod/calls/internal";
-import type { StoredSteps, Pending, Replay } from "./replay.ts";
+import type { Pending } from "./question.ts";
+import type { Replay, StoredSteps } from "./replay.ts";
 
-type History = StoredSteps["history"];
+export type History = StoredSteps["history"];
 
 /** A clean-up is found if it has at most this many steps. */
 const maxSteps = 16;

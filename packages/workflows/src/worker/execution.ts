@@ -9,26 +9,21 @@ import { decodeData, type TakenJob } from "@synod/jobs/internal";
 import { CallAborted } from "@synod/machines/internal";
 import { messageOf } from "@synod/replica/internal";
 import { cancelledError } from "../machine/cancel.ts";
-import { decodeEntry, inputKey, partsOfKey, sizeOfStep } from "../machine/history.ts";
-import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "../machine/history.ts";
-import { workflowLimits } from "../machine/limits.ts";
+import { decodeEntry, inputKey } from "../machine/history.ts";
+import type { Ending, Receipt, RunReport, StepEvent } from "../machine/history.ts";
 import type { RunPage } from "../machine/reads.ts";
 import { makesRoom } from "../machine/reports.ts";
 import { workflows } from "../machine/workflows.ts";
 import { beginAttempt, type Attempt, type AttemptEnd } from "./attempt.ts";
-import { cleanUpOf, mayCleanUp } from "./clean-up.ts";
+import type { History } from "./clean-up.ts";
+import { firstPageOf } from "./event-page.ts";
+import { giveCancel, type Finished } from "./give-cancel.ts";
 import type { StoredSteps, Replay } from "./replay.ts";
 import { performRun } from "./run.ts";
 import type { Definition } from "./types.ts";
 import { outputFor, type Sent } from "./values.ts";
 
 export type LoadedRun = Omit<RunPage, "state" | "startedAt" | "endedAt" | "job" | "next">;
-
-/** The outcome of an attempt that the machine does not have. */
-export interface Finished {
-  readonly key: string;
-  readonly outcome: StepOutcome;
-}
 
 /** `overshot`: an outcome that came with the cancel has ended a cancelled function, so that it could not get its cancel. */
 export type ExecutionEnd = Exclude<Receipt["status"], "held" | "cancelled"> | "overshot";
@@ -125,50 +120,18 @@ export class Execution {
   /** Returns false if it has overshot a cancel. */
   *#begin(): Routine<boolean> {
     const replay = this.#replay;
-    const { history, open, arrivals, signals, isCancelling } = this.#run;
+    const { history, open, arrivals, signals, isCancelling, finished } = this.#run;
     const stored = { history: history.map(decodeEntry), open };
     yield* replay.position === 0 ? this.#start(replay, stored) : replay.catchUp(stored);
     if (!isCancelling || replay.isCancelled || replay.ending !== undefined) {
       this.#news = { arrivals, hasSignals: signals.length > 0 };
       return true;
     }
-    return yield* this.#cancel(stored.history);
+    const cancelled = { history: stored.history, arrivals, finished };
+    return yield* giveCancel(replay, cancelled, (entries) => this.#trial(entries));
   }
 
-  *#cancel(history: StoredSteps["history"]): Routine<boolean> {
-    const replay = this.#replay;
-    const given: Finished[] = [];
-    // These commands and steps have taken effect, so the function must know of them to undo them.
-    for (const { key, outcome } of this.#run.arrivals) {
-      if (partsOfKey(key).kind !== "call" || outcome === undefined || replay.ending !== undefined) continue;
-      given.push({ key, outcome });
-      yield* replay.receive({ key, outcome });
-    }
-    for (const { key, outcome } of this.#run.finished) {
-      if (!replay.pending.has(key) || replay.ending !== undefined) continue;
-      given.push({ key, outcome });
-      yield* replay.settle(key, outcome);
-    }
-    const { ending, pending } = replay;
-    if (ending?.type === "pause") return true;
-    const atStake =
-      ending === undefined
-        ? [...pending].filter(([, each]) => mayCleanUp(each)).map(([key]) => key)
-        : given.map(({ key }) => key);
-    const entries = [
-      ...history,
-      ...(ending === undefined ? given : []).map(({ key, outcome }) => ({ key, ...outcome })),
-    ];
-    const cleanUp = atStake.length === 0 ? new Set() : yield* cleanUpOf(entries, (some) => this.#trial(some));
-    const spared = atStake.filter((key) => cleanUp.has(key));
-    if (ending === undefined) yield* replay.cancel(spared);
-    else if (spared.length < atStake.length) return false;
-    // The clean-up is done. Its cause is no failure of the cancelled run.
-    else replay.ending = { ...ending, failedSteps: [] };
-    return true;
-  }
-
-  *#trial(history: StoredSteps["history"]): Routine<Replay> {
+  *#trial(history: History): Routine<Replay> {
     const trial = this.#instance.newReplay();
     yield* this.#start(trial, { history, open: [] });
     return trial;
@@ -371,22 +334,4 @@ function notAwaited(): Cancelled {
 function isLasting(failure: unknown): boolean {
   if (failure instanceof CommandRefused) return failure.outcome === "refused";
   return failure instanceof CallAborted || failure instanceof TypeError || failure instanceof RangeError;
-}
-
-function firstPageOf(events: readonly StepEvent[]): StepEvent[] {
-  const page: StepEvent[] = [];
-  let sizeBytes = 0;
-  for (const event of events) {
-    page.push(event);
-    sizeBytes += sizeOfStep(event.key, contentOf(event));
-    if (sizeBytes >= workflowLimits.pageBytes) break;
-  }
-  return page;
-}
-
-function contentOf(event: StepEvent): string | undefined {
-  if (event.type === "call" || event.type === "child") return event.input;
-  if (event.type === "signal") return event.names?.join();
-  if (event.type === "output") return event.value;
-  return event.type === "settle" ? event.outcome?.value : undefined;
 }

@@ -9,30 +9,12 @@ import { failureOf } from "../machine/failure.ts";
 import { cancelKey, partsOfKey, startKeyOf, stepKeyOf } from "../machine/history.ts";
 import type { Arrival, Ask, Checked, Ending, OpenStep, StepEvent, StepOutcome } from "../machine/history.ts";
 import { encodeValue } from "../machine/limits.ts";
-import type { StepCode } from "./attempt.ts";
+import { divergence, missingChange } from "./divergence.ts";
 import { failedChildrenIn, Failures, partsOf } from "./failures.ts";
 import { PromiseGraph } from "./promise-graph.ts";
+import type { Pending, Question } from "./question.ts";
+import { SignalWaits } from "./signal-waits.ts";
 import { valueOf, type Sent } from "./values.ts";
-
-/** What the function asks of `run`. */
-export interface Question {
-  readonly name: string;
-  readonly ask: Ask;
-  /** Returns what the function gets, or throws it. */
-  readonly read: (outcome: StepOutcome) => unknown;
-  /** The output of the schema of a signal; undefined if it has none. */
-  readonly check?: (sent: Sent, signal: string | undefined) => Promise<string> | undefined;
-  readonly code?: StepCode;
-}
-
-/** A question whose outcome the function has not got. */
-export interface Pending extends Question, PromiseWithResolvers<unknown> {
-  failures: number;
-  /** The machine has the next word: an outcome, or the end of a backoff. */
-  isWaiting: boolean;
-  /** For a wait: whether the machine is to offer it signals. */
-  isListening: boolean;
-}
 
 /** What is stored of a run. The history begins after the entries that the function has got. */
 export interface StoredSteps {
@@ -78,8 +60,7 @@ export class Replay {
   readonly #unasked = new Map<string, OpenStep | undefined>();
   readonly #counts = new Map<string, number>();
   readonly #changes = new Map<string, boolean>();
-  /** The pending waits for signals. */
-  readonly #waits = new Map<string, Pending>();
+  readonly #waits = new SignalWaits(this.promises);
   readonly #failures = new Failures();
   #questions = 0;
   #isInTurn = false;
@@ -222,25 +203,9 @@ export class Replay {
     return isChanged;
   }
 
-  /**
-   * Tells the machine which waits may take a signal: those that the function awaits, and that have not lost a race. Returns whether
-   * one has begun to.
-   */
+  /** Tells the machine which waits may take a signal. Returns whether one has begun to. */
   updateListening(): boolean {
-    if (this.#waits.size === 0 || this.ending !== undefined) return false;
-    const isWanted = ({ ask, promise }: Pending): boolean =>
-      (ask.type !== "signal" || this.promises.isAwaited(promise)) && !this.promises.hasLost(promise);
-    // If only losers are left, the function can only wait for what they do.
-    const hasOnlyLosers = !this.pending.values().some(isWanted);
-    let hasBegun = false;
-    for (const [key, wait] of this.#waits) {
-      const isListening = hasOnlyLosers ? this.promises.isAwaited(wait.promise) : isWanted(wait);
-      if (isListening === wait.isListening) continue;
-      wait.isListening = isListening;
-      hasBegun ||= isListening;
-      this.events.push({ type: isListening ? "listen" : "ignore", key });
-    }
-    return hasBegun;
+    return this.ending === undefined && this.#waits.update(this.pending, this.events);
   }
 
   /** Nothing that the function waits for could ever wake it. */
@@ -272,7 +237,7 @@ export class Replay {
     this.promises.excuse(pending.promise);
     this.#questions += 1;
     this.pending.set(key, pending);
-    if (question.ask.type === "signal") this.#waits.set(key, pending);
+    if (question.ask.type === "signal") this.#waits.add(key, pending);
     if (isNew && ask !== undefined) this.events.push({ ...ask, key });
     if (stored !== undefined) this.#reopen(pending, stored);
     return pending.promise;
@@ -398,28 +363,13 @@ export class Replay {
   }
 
   #lack(change: string): void {
-    if (this.ending?.type === "pause") return;
-    const call = `run.changed(${JSON.stringify(partsOfKey(change).name)})`;
-    this.pause(
-      `the run has taken ${described(change)}, and this code may be older than that; ` +
-        `deploy the code with the change, or keep the call ${call} without its condition`,
-    );
+    if (this.ending?.type !== "pause") this.pause(missingChange(change));
   }
 
   #diverge(expected: string): void {
     const { ending } = this;
     if (ending?.type === "pause") return;
     const asked = this.events.find(({ type }) => type !== "output")?.key ?? [...this.pending.keys()].at(-1);
-    let found = asked === undefined ? "awaits something that is not of run" : `asks for ${described(asked)}`;
-    if (ending !== undefined) found = ending.outcome.error === undefined ? "returns" : `throws ${ending.outcome.error}`;
-    const advice = "deploy the code that it began with, and put the change behind run.changed";
-    this.pause(`the run has ${described(expected)} next, but the code ${found}; ${advice}`);
+    this.pause(divergence(expected, asked, ending?.outcome));
   }
-}
-
-function described(key: string): string {
-  const { kind, name, count } = partsOfKey(key);
-  const noun = kind === "changed" ? "change" : kind === "start" ? "child" : kind;
-  const what = name === "" ? `a ${noun}` : `the ${noun} "${name}"`;
-  return count === 1 ? what : `${what} (number ${count})`;
 }

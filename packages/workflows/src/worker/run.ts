@@ -5,7 +5,8 @@ import { requireText, requireWhole, type MachineDefinition } from "@synod/machin
 import { AsyncResource } from "node:async_hooks";
 import type { StepOutcome } from "../machine/history.ts";
 import { encodeValue, workflowLimits } from "../machine/limits.ts";
-import type { Question, Replay } from "./replay.ts";
+import type { Question } from "./question.ts";
+import type { Replay } from "./replay.ts";
 import type { Definition, EngineRun, SignalSchemas, StepAttempt, StepOptions } from "./types.ts";
 import { outputFor, schemaOfSignal, valueOf } from "./values.ts";
 

@@ -8,14 +8,8 @@ import type { Lineage } from "../machine/deploys.ts";
 import type { RunPage } from "../machine/reads.ts";
 import type { RunJob } from "../machine/run-state.ts";
 import { workflows } from "../machine/workflows.ts";
-import {
-  Execution,
-  type ExecutionEnd,
-  type Finished,
-  type HeldJob,
-  type Instance,
-  type LoadedRun,
-} from "./execution.ts";
+import { Execution, type ExecutionEnd, type HeldJob, type Instance, type LoadedRun } from "./execution.ts";
+import type { Finished } from "./give-cancel.ts";
 import { loadRun } from "./load.ts";
 import { Replay } from "./replay.ts";
 import type { Definition } from "./types.ts";

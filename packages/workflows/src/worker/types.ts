@@ -12,7 +12,7 @@ export interface WorkflowOptions<Data = unknown, Input = Data, Signals extends S
   readonly concurrency?: number | undefined;
   /** A Standard Schema. `start` checks the input with it, and the function gets its output, which is stored. */
   readonly input?: StandardSchema<Input, Data> | undefined;
-  /** The same for each signal. With this option, other signals are refused. */
+  /** A Standard Schema for each signal, by its name. With this option, other signals are refused. */
   readonly signals?: Signals | undefined;
   /** The classes of errors that `instanceof` recognises after a step or `result`. Others keep their name, message and fields. */
   readonly errors?: ErrorClasses | undefined;
@@ -32,7 +32,7 @@ export interface StepOptions {
 }
 
 export interface StepAttempt {
-  /** The same for all attempts of this step of this run, so that other systems can detect a repetition. */
+  /** Names this step of this run in all its attempts, so that other systems can detect a repetition. */
   readonly key: string;
   /** 1 for the first attempt. One that its instance did not survive is repeated with the same number. */
   readonly attempt: number;

@@ -3,9 +3,9 @@
  * `next()`. So a reader that leaves while nothing arrives would keep the generator, and everything it uses, open until
  * the next item.
  */
-import { onAbort } from "./abort-listeners.ts";
-import { requireSignal } from "./admission.ts";
-import { Cancelled } from "./errors.ts";
+import { onAbort } from "../options/abort-listeners.ts";
+import { requireSignal } from "../options/admission.ts";
+import { Cancelled } from "../errors/errors.ts";
 
 const done = { done: true, value: undefined } as const;
 /** Without a reason, each abort would make an exception with a stack. */

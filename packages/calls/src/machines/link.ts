@@ -1,11 +1,11 @@
 /** What workers and schedules need of a cluster. It consists of routines, so that the simulator runs the same code as programs. */
-import { encodeCommand, encodeQuery, nothingKnown, readOutcome } from "@synod/machines/internal";
+import { readOutcome } from "@synod/machines/internal";
 import type { AnswerOf, InputOf, MachineDefinition, Outcome } from "@synod/machines/internal";
-import type { ByteReader } from "@synod/wire";
-import { lasting } from "./admission.ts";
+import { lasting } from "../options/admission.ts";
+import { answerOf, commandEncoder, LongPoll } from "./call.ts";
 import type { MachineSession } from "./machine-session.ts";
-import { answerTo, type Routine } from "./routine.ts";
-import type { Time } from "./time.ts";
+import { answerTo, type Routine } from "../waiting/routine.ts";
+import type { Time } from "../waiting/time.ts";
 
 export interface Link {
   readonly session: Pick<MachineSession, "submitCommand" | "submitQuery">;
@@ -35,16 +35,11 @@ export function* command<Machine extends MachineDefinition, Name extends keyof M
   input: InputOf<Machine["commands"][Name], undefined>[0],
   signal: AbortSignal,
 ): Routine<AnswerOf<Machine["commands"][Name]>> {
+  const encode = commandEncoder(machine, name, input);
   const outcome = yield* answerTo<Outcome>((resolve, reject) =>
-    session.submitCommand(
-      (call) => encodeCommand(call, { machine: machine.name, version: machine.version, name, input }),
-      readOutcome,
-      resolve,
-      reject,
-      lasting(signal),
-    ),
+    session.submitCommand(encode, readOutcome, resolve, reject, lasting(signal)),
   );
-  return answerOf(outcome);
+  return typedAnswerOf(outcome);
 }
 
 /** Asks for the present answer of a query, and then waits with long polls until `select` returns something for it. */
@@ -58,19 +53,11 @@ export function* until<Machine extends MachineDefinition, Name extends keyof Mac
   select: (answer: AnswerOf<Machine["queries"][Name]>) => Selected | undefined,
   signal: AbortSignal,
 ): Routine<Selected> {
-  const call = { ...query, machine: query.machine.name, version: query.machine.version };
-  const read = (reply: ByteReader): readonly [id: number, Outcome | undefined] => [
-    reply.integer("id"),
-    reply.remaining === 0 ? undefined : readOutcome(reply),
-  ];
-  for (let known = nothingKnown; ;) {
-    const options = { ...lasting(signal), isLongPoll: known !== nothingKnown };
-    const [id, outcome] = yield* answerTo<ReturnType<typeof read>>((resolve, reject) =>
-      session.submitQuery((writer) => encodeQuery(writer, call, known), read, resolve, reject, options),
-    );
-    const selected = outcome && select(answerOf(outcome));
+  const poll = new LongPoll(session, query);
+  for (;;) {
+    const outcome = yield* poll.next(signal);
+    const selected = outcome && select(typedAnswerOf(outcome));
     if (selected !== undefined) return selected;
-    known = id;
   }
 }
 
@@ -79,8 +66,7 @@ export function rethrow(failure: unknown): never {
   throw failure;
 }
 
-function answerOf<Answer>(outcome: Outcome): Answer {
-  if ("error" in outcome) throw outcome.error;
-  // The replicas ran the function from which the type is inferred.
-  return outcome.answer as Answer;
+function typedAnswerOf<Answer>(outcome: Outcome): Answer {
+  // The executor has run the function from which the type is inferred.
+  return answerOf(outcome) as Answer;
 }

@@ -1,6 +1,6 @@
 /** The type of a machine's client, as it follows from the machine's definition. */
 import type { AnswerOf, InputOf, MachineDefinition, NamesOf, SchemaOf } from "@synod/machines/internal";
-import type { CallOptions, QueryOptions } from "./admission.ts";
+import type { CallOptions, QueryOptions } from "../options/admission.ts";
 
 export interface QueryOf<Input extends readonly unknown[], Answer> {
   /** Reads without writing to the log, linearizably unless `staleMs` is set. */

@@ -2,9 +2,9 @@
  * Code that waits for answers without promises, so that the simulator, which cannot use promises, runs the same code as
  * programs. A routine uses `yield*` where an async function uses `await`.
  */
+import { promiseForCaller } from "../errors/caller-stack.ts";
 
 /** Something that a routine waits for. */
-import { promiseForCaller } from "./caller-stack.ts";
 export class Wait {
   #isOver = false;
   readonly #waiting: (() => void)[] = [];

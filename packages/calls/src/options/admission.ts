@@ -3,7 +3,7 @@
  */
 import { limits } from "@synod/protocol";
 import type { Signal } from "./abort-listeners.ts";
-import { Cancelled, Overloaded, Timeout } from "./errors.ts";
+import { Cancelled, Overloaded, Timeout } from "../errors/errors.ts";
 import { amountOf, showValue } from "./numbers.ts";
 
 export interface CallOptions {

@@ -1,6 +1,6 @@
 /** What the calls of machines need of a session. */
 import type { ByteReader, ByteWriter } from "@synod/wire";
-import type { CallOptions, QueryOptions, WithAnySignal } from "./admission.ts";
+import type { CallOptions, QueryOptions, WithAnySignal } from "../options/admission.ts";
 
 type Submit<Options> = <Answer>(
   encode: (writer: ByteWriter) => void,

@@ -2,9 +2,9 @@
  * A call with several waiting callers, whose messages are sent together. Each caller can cancel its part with its own
  * signal. When no caller waits any more, the whole call is cancelled.
  */
-import { onAbort } from "./abort-listeners.ts";
-import { requireSignal } from "./admission.ts";
-import { Cancelled } from "./errors.ts";
+import { onAbort } from "../options/abort-listeners.ts";
+import { requireSignal } from "../options/admission.ts";
+import { Cancelled } from "../errors/errors.ts";
 
 export class SharedCall {
   readonly #made = Promise.withResolvers<void>();

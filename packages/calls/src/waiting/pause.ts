@@ -1,5 +1,5 @@
 /** Waits that a signal can end. */
-import { onAbort } from "./abort-listeners.ts";
+import { onAbort } from "../options/abort-listeners.ts";
 import { answerTo, promiseOf, type Routine } from "./routine.ts";
 import type { Time } from "./time.ts";
 

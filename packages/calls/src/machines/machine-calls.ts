@@ -1,22 +1,16 @@
-/** Sends the commands and queries of one defined machine. */
-import {
-  encodeCommand,
-  encodeQuery,
-  nothingKnown,
-  readOutcome,
-  readQueryReply,
-  readyQuery,
-} from "@synod/machines/internal";
-import type { MachineDefinition, Outcome } from "@synod/machines/internal";
+/** Sends the commands and queries of one defined machine, with promises. */
+import { readOutcome, readyQuery, type MachineDefinition } from "@synod/machines/internal";
 import { LimitError } from "@synod/replica";
 import { callLimit } from "@synod/replica/internal";
 import { copyOf } from "@synod/values/internal";
-import { byteString, ByteReader, type ByteWriter } from "@synod/wire/internal";
-import { lasting, type CallOptions, type QueryOptions } from "./admission.ts";
-import { Cancelled, Closed } from "./errors.ts";
-import { queryOptions, rejectUnknown, requireKnown } from "./known-options.ts";
-import { leavable } from "./leavable.ts";
+import { byteString, type ByteReader } from "@synod/wire/internal";
+import type { CallOptions, QueryOptions } from "../options/admission.ts";
+import { Cancelled, Closed } from "../errors/errors.ts";
+import { queryOptions, rejectUnknown, requireKnown } from "../options/known-options.ts";
+import { leavable } from "../waiting/leavable.ts";
+import { answerOf, commandEncoder, LongPoll, queryEncoder } from "./call.ts";
 import type { MachineSession } from "./machine-session.ts";
+import { promiseOf } from "../waiting/routine.ts";
 
 /** What a caller must know of a machine. */
 export type CalledMachine = Pick<MachineDefinition, "name" | "version" | "errors">;
@@ -31,15 +25,13 @@ export class MachineCalls {
   }
 
   command(name: string, input: unknown, options?: CallOptions): Promise<unknown> {
-    const { name: machine, version } = this.#machine;
-    const write = (call: ByteWriter): void => encodeCommand(call, { machine, version, name, input });
-    return rejectUnknown(name, options, queryOptions) ?? this.#session.command(write, this.#readAnswer, options);
+    const encode = commandEncoder(this.#machine, name, input);
+    return rejectUnknown(name, options, queryOptions) ?? this.#session.command(encode, this.#readAnswer, options);
   }
 
   query(name: string, input: unknown, options?: QueryOptions): Promise<unknown> {
-    const { name: machine, version } = this.#machine;
-    const write = (call: ByteWriter): void => encodeQuery(call, { machine, version, name, input });
-    return rejectUnknown(name, options, queryOptions) ?? this.#session.query(write, this.#readQueryAnswer, options);
+    const encode = queryEncoder(this.#machine, name, input);
+    return rejectUnknown(name, options, queryOptions) ?? this.#session.query(encode, this.#readQueryAnswer, options);
   }
 
   subscribe(name: string, input: unknown, options?: Pick<CallOptions, "signal">): AsyncGenerator<unknown, undefined> {
@@ -58,26 +50,19 @@ export class MachineCalls {
   readonly #readQueryAnswer = (reply: ByteReader): unknown => (reply.integer("id"), this.#readAnswer(reply));
 
   async *#answers(name: string, input: unknown, signal: AbortSignal): AsyncGenerator<unknown, void> {
-    const { name: machine, version } = this.#machine;
-    let known = nothingKnown;
+    const machine = this.#machine;
+    const poll = new LongPoll(this.#session, { machine, name, input }, machine.errors);
     let last = "";
     // Another executor gives the same answer another id.
-    const readNews = (reply: ByteReader): { readonly answer: unknown } | undefined => {
-      const { id, outcome } = readQueryReply(reply);
-      const bytes = byteString(outcome);
-      known = id;
-      if (bytes === "" || bytes === last) return undefined;
-      last = bytes;
-      return { answer: this.#readAnswer(new ByteReader(outcome)) };
+    const isNew = (outcome: Uint8Array): boolean => {
+      const before = last;
+      last = byteString(outcome);
+      return last !== before;
     };
     try {
       for (;;) {
-        const write = (call: ByteWriter): void => encodeQuery(call, { machine, version, name, input }, known);
-        const news = await this.#session.query(write, readNews, {
-          ...lasting(signal),
-          isLongPoll: known !== nothingKnown,
-        });
-        if (news !== undefined) yield news.answer;
+        const outcome = await promiseOf(poll.next(signal, isNew));
+        if (outcome !== undefined) yield answerOf(outcome);
       }
     } catch (failure) {
       if (!(failure instanceof Closed) && !(failure instanceof Cancelled && signal.aborted)) throw failure;
@@ -94,9 +79,4 @@ function copyOfInput(input: unknown): unknown {
     // The first answer rejects with this error.
     return input;
   }
-}
-
-export function answerOf(outcome: Outcome): unknown {
-  if ("error" in outcome) throw outcome.error;
-  return outcome.answer;
 }
