@@ -133,7 +133,7 @@ function importWith(url: string, loader: DefinitionLoader<MachineDefinition>): P
 function machinesOf(exports: object, definedByImport: readonly MachineDefinition[]): readonly MachineDefinition[] {
   const exported = defined.filter((each) => Object.values(exports).includes(each));
   if (exported.length > 0) return exported;
-  return definedByImport.filter(({ name }) => builtInMachines.every((each) => each.name !== name));
+  return definedByImport.filter(({ name }) => builtInMachines.every(({ definition }) => definition.name !== name));
 }
 
 /** Two URLs of a file may differ by symbolic links, or by a query. */

@@ -15,6 +15,7 @@ import { faultOfNames, isDefinitions } from "@synod/executor/internal";
 import type { MachineDefinition } from "@synod/machines/internal";
 import { electionTimeouts, maxAcceptors, tickMilliseconds } from "@synod/protocol/internal";
 import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
+import { builtInMachines } from "@synod/workflows/internal";
 import * as Effect from "effect/Effect";
 import { inspect } from "node:util";
 import { ConfigurationError } from "./errors.ts";
@@ -194,7 +195,7 @@ export const checkOptions = Effect.fnUntraced(function* (
     const message = `cluster options: ${ofStore}: only the store of multi and cheap has this setting; leave it out`;
     return yield* new ConfigurationError({ message });
   }
-  const clash = faultOfNames(options.machines ?? []);
+  const clash = faultOfNames(builtInMachines, options.machines ?? []);
   if (clash !== undefined) return yield* new ConfigurationError({ message: `cluster options: machines: ${clash}` });
   return {
     nodes: plan.nodes.length,

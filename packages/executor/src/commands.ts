@@ -1,10 +1,7 @@
 /** Runs commands, and gives them their context. */
-import { newJob, queues } from "@synod/jobs/internal";
-import { callByName, setTimerOf } from "@synod/machines/internal";
-import type { CommandContext, ErrorClasses, MachineDefinition, MachineCall } from "@synod/machines/internal";
+import type { CommandContext, ContextTools, MachineDefinition, NamedMachine, Need } from "@synod/machines/internal";
 import { RefusalError } from "@synod/replica/internal";
 import { copyOf } from "@synod/values/internal";
-import { encodeSignal, encodeValue, workflows } from "@synod/workflows/internal";
 import type { Clock } from "./clock.ts";
 import { callFunction, checkedInput } from "./functions.ts";
 import type { Machines, Running } from "./machines.ts";
@@ -20,11 +17,19 @@ export class Commands {
   /** A call of a machine whose code this node lacks. A command must not go on as if that machine had refused it. */
   #refusal: RefusalError | undefined;
   readonly #contexts = new WeakMap<Running, CommandContext>();
+  /** What the built-in machines add to every context. */
+  readonly #added: Partial<CommandContext> = {};
 
   constructor(machines: Machines, clock: Clock, random: () => number) {
     this.#machines = machines;
     this.#clock = clock;
     this.#random = random;
+    const tools: ContextTools = {
+      // The type of the answer follows from the definition.
+      call: (other, command, input) => this.#call(other, command, input, copyOf) as never,
+      newId: () => this.#newId(),
+    };
+    for (const each of machines.builtIn.values()) Object.assign(this.#added, each.context?.(tools));
   }
 
   /** Runs a command in a transaction that the caller commits. Returns its answer, or throws its error. */
@@ -81,52 +86,36 @@ export class Commands {
       cancel: (id: number) => void this.#present.timersOf(running.data).byId.delete(id),
       machine: (other: MachineDefinition) => {
         if (typeof other?.commands !== "object") throw new TypeError("machine: expected the result of defineMachine");
-        return byCommand(other, (name, input) => this.#call(other, name, input));
+        return byCommand(other, (name, input) => this.#call(other, name, input, copyOf));
       },
-      queue: (queue: string) => ({
-        add: (data: unknown, options: object = {}) => {
-          const job = newJob(queue, data, options, () => this.#newId());
-          return { id: job.id, isDuplicate: !this.#call(queues, "add", job) };
-        },
-      }),
-      workflow: (workflow: string) => ({
-        start: (value: unknown, { id = this.#newId(), ...unknown }: { readonly id?: string } = {}) => {
-          for (const name in unknown) throw new TypeError(`start: there is no option ${name}; expected id`);
-          const input = encodeValue("the input of a run", value);
-          return { id, isDuplicate: !this.#call(workflows, "startRun", { workflow, id, input }) };
-        },
-        signal: (id: string, name: string, value: unknown) =>
-          this.#call(workflows, "signal", { workflow, id, name, value: encodeSignal(name, value) }),
-      }),
-      [callByName]: this.#callByName.bind(this),
-      [setTimerOf]: (machine: string, name: string, input: unknown) =>
-        this.#setTimer(this.#require(machine, 0), 0, name, input),
+      ...this.#added,
+      ...(this.#machines.builtIn.has(running.code.name) && { machineByName: this.#machineByName }),
     };
     // The types of the functions follow from the definitions.
     return context as unknown as CommandContext;
   }
 
+  readonly #machineByName = ({ machine, version }: Need): NamedMachine => {
+    const running = this.#require(machine, version);
+    return {
+      errors: running.code.errors,
+      call: (command, input, copy) => this.#call(running.code, command, input, copy),
+      setTimer: (command, input) => this.#setTimer(running, 0, command, input),
+    };
+  };
+
   /** Machines share no objects, so the input and the answer are copies. */
-  #call({ name: machine, version }: MachineDefinition, name: string, input: unknown, copy = copyOf): unknown {
+  #call<Answer>(
+    { name: machine, version }: MachineDefinition,
+    name: string,
+    input: unknown,
+    copy: (answer: unknown) => Answer,
+  ): Answer {
     const outer = this.#present;
     const inner = new Transaction(outer);
     const answer = copy(this.#within(inner, this.#require(machine, version), name, copyOf(input)));
     inner.commitTo(outer);
     return answer;
-  }
-
-  /** Returns what one of the two functions makes of the outcome. If `answered` throws, the command is undone. */
-  #callByName(
-    { machine, version, name, input }: MachineCall,
-    answered: (answer: unknown) => unknown,
-    failed: (thrown: unknown, errors: ErrorClasses) => unknown,
-  ): unknown {
-    const { code } = this.#require(machine, version);
-    try {
-      return this.#call(code, name, input, answered);
-    } catch (thrown) {
-      return failed(thrown, code.errors);
-    }
   }
 
   #require(machine: string, version: number): Running {

@@ -2,13 +2,12 @@
  * Runs the code of users: each command once, one after the other, without waiting for the log. It does no I/O. Its dispatcher
  * gives it turns, has their batches chosen, and starts it afresh if they are not.
  */
-import type { MachineDefinition, Need } from "@synod/machines/internal";
+import type { BuiltInMachine, MachineDefinition, Need } from "@synod/machines/internal";
 import { PartsReader } from "@synod/replica/internal";
 import { ByteWriter } from "@synod/wire";
-import { builtInMachines } from "@synod/workflows/internal";
 import { Clock } from "./clock.ts";
 import { Commands } from "./commands.ts";
-import { figuresOf, type Figures } from "./figures.ts";
+import { builtInFigures, machineFigures, type Figures } from "./figures.ts";
 import { endOfList, readClock, readItems, writeClock } from "./journal/items.ts";
 import { Machines, type FailedBegin, type Running } from "./machines.ts";
 import { needsCode, Queries, readAsked } from "./queries.ts";
@@ -26,7 +25,8 @@ const maxSliceCount = 5000;
 const lackingMs = 1000;
 const maxNotices = 3;
 
-export class Executor {
+/** @typeParam BuiltInFigures what its built-in machines together tell operators */
+export class Executor<BuiltInFigures extends object = object> {
   readonly #host: ExecutorHost;
   readonly #clock: Clock;
   readonly #invocations: Invocations;
@@ -43,11 +43,15 @@ export class Executor {
   #unmet: readonly Need[] = [];
 
   /** @param code the machines of the user */
-  constructor(code: readonly MachineDefinition[], host: ExecutorHost) {
+  constructor(
+    builtIn: readonly BuiltInMachine<BuiltInFigures>[],
+    code: readonly MachineDefinition[],
+    host: ExecutorHost,
+  ) {
     const notify = (notice: string): void => void (this.#notices.length < maxNotices && this.#notices.push(notice));
     const clock = new Clock(host);
     const invocations = new Invocations(host, notify);
-    const machines = new Machines([...builtInMachines, ...code], invocations, this.#batch, notify);
+    const machines = new Machines(builtIn, code, invocations, this.#batch, notify);
     const commands = new Commands(machines, clock, host.random);
     const quota = new Quota(machines, host.heapBytes);
     this.#host = host;
@@ -74,9 +78,11 @@ export class Executor {
   }
 
   /** With the calls since the last figures. Undefined unless it is in charge. */
-  takeFigures(): Figures | undefined {
+  takeFigures(): (Figures & BuiltInFigures) | undefined {
     if (!this.#machines.mayBegin) return undefined;
-    return { epoch: this.#epoch, ...figuresOf(this.#machines, this.#invocations.takeUsage(), this.#clock.read()) };
+    const machines = machineFigures(this.#machines, this.#invocations.takeUsage());
+    const added = builtInFigures(this.#machines, this.#clock.read()) as BuiltInFigures;
+    return { epoch: this.#epoch, machines, ...added };
   }
 
   /** If this throws, the executor cannot go on. */

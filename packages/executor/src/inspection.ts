@@ -1,6 +1,5 @@
 /** The queries that an executor answers itself, about any machine. They run no code of users. */
 import { RefusalError } from "@synod/replica/internal";
-import { builtInMachines } from "@synod/workflows/internal";
 import type { Machines } from "./machines.ts";
 import { StatePages, type StatePage, type StateRequest } from "./state-pages.ts";
 
@@ -45,7 +44,7 @@ export class Inspection {
     const { version = code?.version ?? 0, sizeBytes = 0, timers = 0 } = this.#machines.summaryOf(name) ?? {};
     const commands = Object.keys(code?.commands ?? {});
     const queries = Object.keys(code?.queries ?? {});
-    const isBuiltIn = builtInMachines.some((each) => each.name === name);
+    const isBuiltIn = this.#machines.builtIn.has(name);
     return { name, version, sizeBytes: Math.max(0, Math.round(sizeBytes)), timers, commands, queries, isBuiltIn };
   }
 

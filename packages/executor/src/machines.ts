@@ -1,5 +1,5 @@
 /** The machines of an executor: their data, and the code that this node has for them. A machine begins or migrates at its first call. */
-import type { MachineDefinition, Need } from "@synod/machines/internal";
+import type { BuiltInMachine, MachineDefinition, Need } from "@synod/machines/internal";
 import { messageOf, RefusalError, utf8 } from "@synod/replica/internal";
 import { noLimit, writeExact } from "@synod/values/internal";
 import { ByteWriter, crc32c } from "@synod/wire";
@@ -22,6 +22,7 @@ export interface FailedBegin extends Need {
 }
 
 export class Machines {
+  readonly builtIn: ReadonlyMap<string, BuiltInMachine>;
   readonly #invocations: Invocations;
   readonly #batch: ByteWriter;
   readonly #notify: (notice: string) => void;
@@ -38,12 +39,14 @@ export class Machines {
 
   /** @param batch gets the items of machines that begin or are removed */
   constructor(
+    builtIn: readonly BuiltInMachine[],
     code: readonly MachineDefinition[],
     invocations: Invocations,
     batch: ByteWriter,
     notify: (notice: string) => void,
   ) {
-    for (const each of code) this.#code.set(each.name, each);
+    this.builtIn = new Map(builtIn.map((each) => [each.definition.name, each]));
+    for (const each of [...builtIn.map(({ definition }) => definition), ...code]) this.#code.set(each.name, each);
     this.#invocations = invocations;
     this.#batch = batch;
     this.#notify = notify;

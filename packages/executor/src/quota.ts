@@ -1,9 +1,8 @@
 /** Refuses commands that would let the machines outgrow the quota, or the heap of their executor. */
-import { queues } from "@synod/jobs/internal";
-import { QuotaExceeded, QueueFull } from "@synod/machines/internal";
+import { QuotaExceeded } from "@synod/machines/internal";
 import type { Machines } from "./machines.ts";
 
-/** Nobody repeats a timer, so timers may exceed the limit by this factor before they become dead letters. */
+/** Nobody repeats a timer, so timers may exceed the limit by this factor before they fail. */
 export const timerShare = 1.1;
 
 export class Quota {
@@ -21,7 +20,7 @@ export class Quota {
     return Math.min(this.quotaBytes, this.#heapBytes);
   }
 
-  /** @param share of the limit. @throws QueueFull, QuotaExceeded */
+  /** @param share of the limit. @throws QuotaExceeded, or the `quotaError` of a built-in machine */
   admit(machine: string, growthBytes: number, share: number): void {
     if (growthBytes <= 0) return;
     const { sizeBytes, loaded } = this.#machines;
@@ -33,7 +32,8 @@ export class Quota {
     const message =
       `machines, timers and jobs take ${mebibytes(sizeBytes)}, this call adds ${Math.ceil(growthBytes)} bytes, and ${limit} ` +
       `${mebibytes(this.#limitBytes)}; remove data, or ${remedy}`;
-    throw machine === queues.name ? new QueueFull(message) : new QuotaExceeded(message);
+    const QuotaError = this.#machines.builtIn.get(machine)?.quotaError ?? QuotaExceeded;
+    throw new QuotaError(message);
   }
 }
 

@@ -1,8 +1,8 @@
 /** Runs the requests of clients, and the timers that are due. */
-import { encodeData, jobLimits, queues, timerQueueOf } from "@synod/jobs/internal";
-import { CallAborted, textOf, machineCallKind, readCallName, type MachineCall } from "@synod/machines/internal";
+import { CallAborted, machineCallKind, readCallName, type MachineCall } from "@synod/machines/internal";
+import type { FailedTimer } from "@synod/machines/internal";
 import { beginDone, EntryHeader, messageOf, RefusalError, utf8, utf8Text } from "@synod/replica/internal";
-import { copyOf, noLimit, readValue } from "@synod/values/internal";
+import { copyOf, readValue } from "@synod/values/internal";
 import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
 import type { Commands } from "./commands.ts";
 import { writeReply } from "./journal/items.ts";
@@ -56,18 +56,6 @@ function readCall(call: ByteReader): Call {
 
 const maxOverdue = 2;
 
-/**
- * The share of the quota up to which built-in commands may add data. The others must go on, because they make room. Runs under way
- * get more than new ones, so that they can still reach their ends.
- */
-const builtInShares: ReadonlyMap<string, number> = new Map([
-  ["add", 1],
-  ["define", 1],
-  ["startRun", 1],
-  ["signal", 1],
-  ["advance", timerShare],
-]);
-
 export interface RequestParts {
   readonly machines: Machines;
   readonly commands: Commands;
@@ -98,9 +86,8 @@ export class Requests {
     writeReply(batch, header, reply.view());
   }
 
-  /** A timer that fails becomes a dead letter. */
   runTimer(running: Running, id: number): void {
-    const { machines, commands, invocations, notify } = this.#parts;
+    const { commands, invocations } = this.#parts;
     const { name } = running.data;
     const { command, input } = running.data.roots[1].byId.get(id) ?? { command: "", input: undefined };
     const withoutTimer = (): Transaction => {
@@ -117,15 +104,23 @@ export class Requests {
       });
     } catch (failure) {
       const transaction = withoutTimer();
-      const error = textOf(failure, jobLimits.errorLength);
-      const letter = { machine: name, id: String(id), data: encodeData({ command, input }, noLimit), error };
-      commands.run(transaction, machines.require({ machine: queues.name, version: 0 }), "deadLetterTimer", letter);
+      const notice = this.#keep(transaction, { machine: name, id, command, input, failure });
       commit = transaction.prepare(() => undefined);
-      notify(
-        `the timer ${command} of the machine ${name} failed, and is now a dead letter of the queue ${timerQueueOf(name)}: ${error}`,
-      );
+      this.#parts.notify(notice);
     }
     commit();
+  }
+
+  /** Gives a failed timer to the built-in machine that keeps them. Returns the notice about it. */
+  #keep(transaction: Transaction, timer: FailedTimer): string {
+    const { machines, commands } = this.#parts;
+    for (const [machine, { keepFailedTimer }] of machines.builtIn) {
+      if (keepFailedTimer === undefined) continue;
+      const { command, input, notice } = keepFailedTimer(timer);
+      commands.run(transaction, machines.require({ machine, version: 0 }), command, input);
+      return notice;
+    }
+    return `the timer ${timer.command} of the machine ${timer.machine} failed, and no machine keeps it: ${messageOf(timer.failure)}`;
   }
 
   #call(call: Call, invocation: Invocation): void {
@@ -161,7 +156,8 @@ export class Requests {
   }
 
   #prepare(transaction: Transaction, machine: string, command: string, share: number): () => void {
-    const allowed = machine.startsWith("synod/") ? (builtInShares.get(command) ?? Infinity) : share;
+    const builtIn = this.#parts.machines.builtIn.get(machine);
+    const allowed = builtIn === undefined ? share : (builtIn.shares.get(command) ?? Infinity);
     return transaction.prepare((growthBytes) => this.#parts.quota.admit(machine, growthBytes, allowed));
   }
 }

@@ -1,5 +1,5 @@
 /** For unit tests: an executor that is always in charge, in the caller's thread. Each of its batches is chosen at once. */
-import type { MachineDefinition, Need } from "@synod/machines/internal";
+import type { BuiltInMachine, MachineDefinition, Need } from "@synod/machines/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { Executor } from "./executor.ts";
 import { encodeClaim, encodePart, Journals } from "./journal/journals.ts";
@@ -12,22 +12,29 @@ export interface TestTurn extends TurnResult {
   readonly replies: readonly Uint8Array[];
 }
 
-export class TestNode {
+export class TestNode<BuiltInFigures extends object = object> {
   readonly journals = new Journals();
+  readonly #builtIn: readonly BuiltInMachine<BuiltInFigures>[];
   readonly #clocks: Clocks;
   readonly #quotaBytes: number;
-  #executor: Executor;
+  #executor: Executor<BuiltInFigures>;
   #isFresh = true;
   /** There is no other node that could have this code. */
   readonly #unmet: Need[] = [];
 
-  constructor(machines: readonly MachineDefinition[], clocks: Clocks, quotaBytes: number) {
+  constructor(
+    builtIn: readonly BuiltInMachine<BuiltInFigures>[],
+    machines: readonly MachineDefinition[],
+    clocks: Clocks,
+    quotaBytes: number,
+  ) {
+    this.#builtIn = builtIn;
     this.#clocks = clocks;
     this.#quotaBytes = quotaBytes;
     this.#executor = this.#takeCharge(machines);
   }
 
-  get executor(): Executor {
+  get executor(): Executor<BuiltInFigures> {
     return this.#executor;
   }
 
@@ -53,9 +60,9 @@ export class TestNode {
     return { ...result, replies, wakeInMs: lacks.length > 0 ? 0 : result.wakeInMs };
   }
 
-  #takeCharge(machines: readonly MachineDefinition[]): Executor {
+  #takeCharge(machines: readonly MachineDefinition[]): Executor<BuiltInFigures> {
     this.#apply((command) => encodeClaim(command, this.journals.epoch, 1));
-    return new Executor(machines, {
+    return new Executor(this.#builtIn, machines, {
       ...this.#clocks,
       random: Math.random,
       heapBytes: Infinity,

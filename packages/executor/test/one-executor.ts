@@ -1,6 +1,6 @@
 /** One machine in an executor, with synchronous calls. The test sets the time. */
 import { askedOnce, encodeCommand, encodeQuery, readOutcome, readQueryReply } from "@synod/machines/internal";
-import type { MachineDefinition } from "@synod/machines/internal";
+import type { BuiltInMachine, MachineDefinition } from "@synod/machines/internal";
 import { addressOf } from "@synod/protocol";
 import { numberRead, PartsReader, QueryWriter, ReplyReader, RequestWriter } from "@synod/replica/internal";
 import { ByteReader } from "@synod/wire";
@@ -10,10 +10,18 @@ import type { Abort, Read } from "../src/turn.ts";
 
 const client = addressOf("client", 7);
 
-export function oneExecutor(definition: MachineDefinition) {
+export function oneExecutor<Figures extends object>(
+  definition: MachineDefinition,
+  builtIn: readonly BuiltInMachine<Figures>[] = [],
+) {
   const { name: machine, version } = definition;
   const clocks = { wallMs: 0, steadyMs: 0 };
-  const node = new TestNode([definition], { wallClock: () => clocks.wallMs, nowMs: () => clocks.steadyMs }, Infinity);
+  const node = new TestNode(
+    builtIn,
+    [definition],
+    { wallClock: () => clocks.wallMs, nowMs: () => clocks.steadyMs },
+    Infinity,
+  );
   /** The kinds of all items in its batches. */
   const items: ItemKind[] = [];
   const turn = (

@@ -2,6 +2,7 @@
 import { queues as version1 } from "@synod/node-state/internal";
 import { describe, expect, test } from "vitest";
 import { oneExecutor } from "../../executor/test/one-executor.ts";
+import { builtInQueues, builtInSchedules } from "../src/machine/built-in.ts";
 import type { JobPage } from "../src/machine/job-lists.ts";
 import { defaultJobSettings, newJob, type NewJob } from "../src/machine/new-job.ts";
 import { queues, type Assignment, type WorkerReport } from "../src/machine/queues.ts";
@@ -9,9 +10,10 @@ import { schedules } from "../src/machine/schedules.ts";
 
 const hourMs = 3_600_000;
 const queue = "mails";
+const builtIn = [builtInQueues([]), builtInSchedules];
 
 function newQueue() {
-  const executor = oneExecutor({ ...queues, queries: { ...queues.queries, all: (state: never) => state } });
+  const executor = oneExecutor({ ...queues, queries: { ...queues.queries, all: (state: never) => state } }, builtIn);
   const settings = { delayMs: 0, attempts: 1, backoffMs: 0, keepIdMs: 0, maxJobs: 100, maxBytes: 2 ** 22 };
   const nothing = {
     lease: 0,
@@ -212,7 +214,7 @@ describe("a schedule", () => {
 
   /** Its first run is planned for the time 100. */
   function newSchedule() {
-    const executor = oneExecutor(schedules);
+    const executor = oneExecutor(schedules, builtIn);
     executor.command("define", { name, rule: "old" });
     executor.command("plan", { name, rule: "old", at: 0, nextAt: 100 });
     return executor;

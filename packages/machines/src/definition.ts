@@ -38,11 +38,6 @@ export interface CommandContext<Timers extends string | object = string> extends
   };
 }
 
-/** The key of a further function of a context, with which the queues set a timer of another machine. */
-export const setTimerOf = Symbol.for("synod.setTimerOf");
-/** The key of another one, with which the workflows run a command whose definition only the executor has. */
-export const callByName = Symbol.for("synod.callByName");
-
 export type CommandsOf<Machine extends MachineDefinition> = {
   readonly [Name in NamesOf<Machine["commands"]>]: (
     ...input: InputOf<Machine["commands"][Name], SchemaOf<Machine, Name>>

@@ -1,5 +1,13 @@
 /** The names that only Synod's own packages use. They may change in any release. */
 export {
+  defineBuiltIn,
+  type BuiltInContext,
+  type BuiltInMachine,
+  type ContextTools,
+  type FailedTimer,
+  type NamedMachine,
+} from "./built-in.ts";
+export {
   askedOnce,
   encodeCommand,
   encodeQuery,
@@ -21,9 +29,7 @@ export {
 } from "./calls.ts";
 export { maxDurationMs, maxNameLength, requireText, requireWhole } from "./checks.ts";
 export {
-  callByName,
   defineMachine,
-  setTimerOf,
   type CommandContext,
   type ErrorClasses,
   type MachineDefinition,

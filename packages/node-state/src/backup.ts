@@ -1,10 +1,10 @@
 /** The first state of a cluster that is restored from a backup, with its defined machines. */
 import { Machine, readItems, type Journals } from "@synod/executor/internal";
+import type { BuiltInMachine } from "@synod/machines/internal";
 import { PartsReader, readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "@synod/replica/internal";
 import { restoredParts, KeyValueMachine, storeMachine } from "@synod/store/internal";
 import { writeExact } from "@synod/values/internal";
 import { ByteWriter, crc32c } from "@synod/wire";
-import { builtInMachines } from "@synod/workflows/internal";
 import { EarlierMachines } from "./migrations/earlier-machines.ts";
 import { readState } from "./state-snapshot.ts";
 import { StoreWithMachines } from "./store-with-machines.ts";
@@ -33,13 +33,17 @@ export function withoutSessions(
  *
  * @throws SnapshotMismatch if the state of a machine would be lost; DecodeError
  */
-export function withoutMachines(parts: Iterable<Uint8Array>, machineName: string): Iterable<Uint8Array> {
+export function withoutMachines(
+  parts: Iterable<Uint8Array>,
+  machineName: string,
+  builtIn: readonly BuiltInMachine[],
+): Iterable<Uint8Array> {
   if (machineName !== storeMachine) return parts;
   const { name, slot, sessions, reader } = readSnapshotStart(parts, machineName);
   const { state, store } = readState(restOf(reader));
   const { journals } = state instanceof EarlierMachines ? state.convert() : state;
   for (const machine of journals.names) {
-    if (holdsNothing(journals, machine)) continue;
+    if (holdsNothing(journals, machine, builtIn)) continue;
     const found = `the state of ${machine}, which only the protocols multi and cheap can run`;
     throw new SnapshotMismatch("machine", found, "only the store");
   }
@@ -47,8 +51,8 @@ export function withoutMachines(parts: Iterable<Uint8Array>, machineName: string
 }
 
 /** Whether a machine is built in, and has its first state again. */
-function holdsNothing(journals: Journals, name: string): boolean {
-  const code = builtInMachines.find((each) => each.name === name);
+function holdsNothing(journals: Journals, name: string, builtIn: readonly BuiltInMachine[]): boolean {
+  const code = builtIn.find(({ definition }) => definition.name === name)?.definition;
   if (code === undefined) return false;
   let data: Machine | undefined;
   for (const { kind, machine, body } of readItems(new PartsReader(journals.items))) {

@@ -1,4 +1,4 @@
-import { queues } from "@synod/jobs/internal";
+import { builtInQueues, queues } from "@synod/jobs/internal";
 import { Replica } from "@synod/replica";
 import { newStore, storeMachine } from "@synod/store/internal";
 import { expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { StoreWithMachines } from "../src/store-with-machines.ts";
 import { activate, apply, call, job } from "./earlier-log.ts";
 
 const strip = (machine: StoreWithMachines) => () =>
-  withoutMachines([...new Replica({ machine, node: 1 }).snapshot()], storeMachine);
+  withoutMachines([...new Replica({ machine, node: 1 }).snapshot()], storeMachine, [builtInQueues([])]);
 
 test("a backup for another protocol may have an empty queue, but no job and no machine of the user", () => {
   const machine = new StoreWithMachines(newStore());

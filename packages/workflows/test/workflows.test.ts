@@ -1,8 +1,9 @@
 import { testCluster, type TestCluster } from "@synod/client/testing";
-import { queues, runQueueOf } from "@synod/jobs/internal";
+import { queues } from "@synod/jobs/internal";
 import { defineMachine, FinalError, InvalidInput, QuotaExceeded } from "@synod/machines";
 import { RunCancelled, RunNotFound, StepTimeout } from "@synod/machines/internal";
 import { describe, expect, expectTypeOf, test } from "vitest";
+import { runQueueOf } from "../src/machine/run-state.ts";
 import { z } from "zod";
 import { workflows } from "../src/machine/workflows.ts";
 import type { Run } from "../src/worker/types.ts";

@@ -62,7 +62,7 @@ export class ExecutorHandle implements ExecutorLink {
 
   constructor(options: ExecutorOptions) {
     this.#options = options;
-    this.#setCode(builtInMachines.map(({ name, version }) => ({ machine: name, version })));
+    this.#setCode(builtInMachines.map(({ definition: { name, version } }) => ({ machine: name, version })));
   }
 
   /** Rejects if a module cannot be imported. A node without machines of its own starts the thread only when a queue needs it. */

@@ -1,6 +1,7 @@
 /** The script of an executor's thread. It is the only thread of a node that runs the code of machines. */
 import { Executor, invocationKind, type Turn } from "@synod/executor/internal";
 import { messageOf } from "@synod/replica/internal";
+import { builtInMachines } from "@synod/workflows/internal";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers";
 import { workerData } from "node:worker_threads";
@@ -24,7 +25,7 @@ function runs(kind: number): void {
 }
 
 const nowMs = performance.now.bind(performance);
-const executor = new Executor(await importDefinitions(modules), {
+const executor = new Executor(builtInMachines, await importDefinitions(modules), {
   wallClock: new NodeClock(clock).wallClock,
   // The user's module may replace these.
   nowMs,

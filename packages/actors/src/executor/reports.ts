@@ -1,7 +1,10 @@
 /** Keeps what the threads of a node's executor have told about themselves, so that a report never waits for one. */
-import type { FailedBegin, Figures, MachineFigures } from "@synod/executor/internal";
+import type { FailedBegin, Figures as ExecutorFigures, MachineFigures } from "@synod/executor/internal";
+import type { BuiltInFigures } from "@synod/workflows/internal";
 import { performance } from "node:perf_hooks";
 import type { Worker } from "node:worker_threads";
+
+type Figures = ExecutorFigures & BuiltInFigures;
 
 export interface FiguresMessage {
   /** Undefined unless it is in charge. */

@@ -5,6 +5,7 @@ import { jobLimits } from "@synod/jobs/internal";
 import type { Queue, QueueOptions, Schedule, ScheduleHandler, ScheduleOptions } from "@synod/jobs/internal/worker";
 import { requireWhole, type MachineDefinition } from "@synod/machines/internal";
 import type { WorkflowOf } from "@synod/workflows/internal/worker";
+import { builtInMachines } from "@synod/workflows/internal";
 import { setImmediate } from "node:timers";
 import { Inspector } from "../inspection/inspector.ts";
 import { JobClients } from "../machines/job-clients.ts";
@@ -62,7 +63,12 @@ export class TestCluster implements AsyncDisposable {
     requireWhole("quotaBytes", quotaBytes, 1, Number.MAX_SAFE_INTEGER);
     this.#code = checked(machines);
     this.#time = new TestTime(now);
-    this.#node = new TestNode(machines, { wallClock: this.#time.now, nowMs: this.#time.now }, quotaBytes);
+    this.#node = new TestNode(
+      builtInMachines,
+      machines,
+      { wallClock: this.#time.now, nowMs: this.#time.now },
+      quotaBytes,
+    );
     this.#session = new TestSession(this.#node, () => this.#wake());
     const isClosed = (): boolean => this.#isClosed;
     const allow = (): void => undefined;
@@ -194,7 +200,7 @@ function checked(machines: readonly MachineDefinition[]): readonly MachineDefini
   if (!isDefinitions(machines)) {
     throw new TypeError("machines: expected a list of results of defineMachine");
   }
-  const fault = faultOfNames(machines);
+  const fault = faultOfNames(builtInMachines, machines);
   if (fault !== undefined) throw new TypeError(`machines: ${fault}`);
   return machines;
 }

@@ -2,8 +2,8 @@
 import { pageByName, type NamePage, requireWhole } from "@synod/machines/internal";
 import { jobLimits } from "./limits.ts";
 import type { Line } from "./line.ts";
-import { firstOf, newQueue, runQueueOf, sizeOf } from "./queue-state.ts";
-import type { Queues, Stage, StoredJob, StoredQueue } from "./queue-state.ts";
+import { firstOf, newQueue, ownerOf, sizeOf } from "./queue-state.ts";
+import type { QueueOwner, Queues, Stage, StoredJob, StoredQueue } from "./queue-state.ts";
 
 export interface ListedJob extends Readonly<Pick<StoredJob, "id" | "data" | "stage" | "place" | "attempt">> {
   readonly error: string;
@@ -49,10 +49,15 @@ export function summaryOf(queue: StoredQueue, nowMs: number): QueueSummary {
   return { name: queue.name, ...countsOf(queue), oldestWaitingMs: since === undefined ? undefined : nowMs - since };
 }
 
-/** The queues of runs belong to their workflows, and are left out. */
-export function summaries({ byName }: Queues, after: string, nowMs: number): NamePage<QueueSummary> {
+/** The queues that have an owner are left out. */
+export function summaries(
+  { byName }: Queues,
+  after: string,
+  nowMs: number,
+  owners: readonly QueueOwner[],
+): NamePage<QueueSummary> {
   return pageByName(byName, after, (name, queue) =>
-    name.startsWith(runQueueOf("")) ? undefined : summaryOf(queue, nowMs),
+    ownerOf(owners, name) === undefined ? summaryOf(queue, nowMs) : undefined,
   );
 }
 

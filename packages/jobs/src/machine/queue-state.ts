@@ -9,7 +9,7 @@
  *
  * A job is blocked while an earlier one with its key is neither completed nor dead.
  */
-import { setTimerOf, type CommandContext } from "@synod/machines/internal";
+import type { BuiltInContext } from "@synod/machines/internal";
 import { jobLimits } from "./limits.ts";
 import { append, newLine, prepend, removeAt, type Line } from "./line.ts";
 import { usualJobSettings as usual } from "./new-job.ts";
@@ -93,9 +93,17 @@ export function fromVersion1(old: Queues): Queues {
   return old;
 }
 
-/** The queue whose jobs are the runs of a workflow. Its dead letters go to the machine of the workflows. */
-export function runQueueOf(workflow: string): string {
-  return `synod/workflows/${workflow}`;
+/** A built-in machine that keeps work of its own in queues. Lists leave these queues out. */
+export interface QueueOwner {
+  /** The names of its queues begin with this. */
+  readonly prefix: string;
+  readonly machine: string;
+  /** Its command that gets the `queue`, `id` and `data` of each new dead letter. */
+  readonly command: string;
+}
+
+export function ownerOf(owners: readonly QueueOwner[], queue: string): QueueOwner | undefined {
+  return owners.find(({ prefix }) => queue.startsWith(prefix));
 }
 
 export function firstOf({ jobs }: StoredQueue, line: Line): StoredJob | undefined {
@@ -106,18 +114,21 @@ export function sizeOf({ id, data, output = "", error = "", turn }: StoredJob): 
   return id.length + data.length + output.length + error.length + (turn?.key.length ?? 0);
 }
 
-export type QueueContext = CommandContext<"wake" | "forget" | "expire">;
+export type QueueContext = BuiltInContext<"wake" | "forget" | "expire">;
 
 /** Moves the jobs of one queue between their stages during one command, and keeps the counts and sizes right. */
 export class JobTransitions {
   readonly #all: Queues;
   readonly queue: StoredQueue;
   readonly #context: QueueContext;
+  readonly #owners: readonly QueueOwner[];
 
-  constructor(all: Queues, queue: StoredQueue, context: QueueContext) {
+  /** @param owners needed by commands in which a job of theirs may fail */
+  constructor(all: Queues, queue: StoredQueue, context: QueueContext, owners: readonly QueueOwner[] = []) {
     this.#all = all;
     this.queue = queue;
     this.#context = context;
+    this.#owners = owners;
   }
 
   add(job: StoredJob, delayMs: number): void {
@@ -193,9 +204,10 @@ export class JobTransitions {
     job.error = error;
     this.#grow(error.length);
     this.#enter(job, "dead", append(this.queue.dead, job.id));
-    if (!this.queue.name.startsWith(runQueueOf(""))) return;
+    const owner = ownerOf(this.#owners, this.queue.name);
+    if (owner === undefined) return;
     const letter = { queue: this.queue.name, id: job.id, data: job.data };
-    Reflect.get(this.#context, setTimerOf)("synod/workflows", "deadLetter", letter);
+    this.#context.machineByName({ machine: owner.machine, version: 0 }).setTimer(owner.command, letter);
   }
 
   /** Lets a delayed job wait for a worker. */

@@ -1,5 +1,5 @@
 /** The machine of all job queues of a cluster. */
-import { defineMachine, setTimerOf, QueueFull, requireText, requireWhole } from "@synod/machines/internal";
+import { defineBuiltIn, QueueFull, requireText, requireWhole } from "@synod/machines/internal";
 import { decodeData, sameAsData } from "./job-data.ts";
 import { countsOf, listed, page, summaries } from "./job-lists.ts";
 import { jobLimits } from "./limits.ts";
@@ -13,13 +13,15 @@ import {
   type QueueContext,
   type Queues,
 } from "./queue-state.ts";
-import type { Stage, StoredJob, StoredQueue } from "./queue-state.ts";
+import type { QueueOwner, Stage, StoredJob, StoredQueue } from "./queue-state.ts";
 import { isolationOf, limitOf } from "./suspicion.ts";
 
 interface JobName {
   readonly queue: string;
   readonly id: string;
 }
+
+type LeaseName = Pick<WorkerReport, "queue" | "lease">;
 
 /** All that a worker has to say, so that it needs one command for many jobs. It also extends the lease. */
 export interface WorkerReport {
@@ -60,48 +62,53 @@ export interface Assignment {
   readonly isLimited: boolean;
 }
 
-export const queues = defineMachine(import.meta, {
-  name: "synod/queues",
-  version: 5,
-  migrate: (old: Queues, from) => (from === 1 ? fromVersion1(old) : old),
-  initial: (): Queues => ({ byName: new Map(), jobs: 0, sizeBytes: 0 }),
-  errors: { QueueFull },
-  commands: {
-    add,
-    work,
-    /** Whether the job is still active under this hold. It is a command, so that other machines can fence their writes with it. */
-    holds,
-    storeOutput,
-    resetLosses: (state, name: JobName, context: QueueContext) =>
-      change(state, name, context, ["active"], (transitions, job) => transitions.resetLosses(job)),
-    retry: (state, name: JobName, context: QueueContext) =>
-      change(state, name, context, ["dead"], (transitions, job) => {
-        if (name.queue.startsWith(timerQueueOf(""))) return setTimerAgain(transitions, job, context);
-        transitions.retry(job);
-      }),
-    remove: (state, name: JobName, context: QueueContext) =>
-      change(state, name, context, ["blocked", "delayed", "waiting", "dead"], (transitions, job) =>
-        transitions.remove(job),
-      ),
-    // Timers run the following commands.
-    wake: (state, name: JobName, context: QueueContext) =>
-      change(state, name, context, ["delayed"], (transitions, job) => transitions.wake(job)),
-    forget: (state, name: JobName, context: QueueContext) =>
-      change(state, name, context, ["completed"], (transitions, job) => transitions.remove(job)),
-    expire,
-    deadLetterTimer,
-  },
-  queries: {
-    counts: (state, name: string) => countsOf(state.byName.get(name) ?? newQueue(name)),
-    summaries: (state, after: string, { now }) => summaries(state, after, now),
-    hasWaiting: (state, name: string) => (state.byName.get(name)?.counts.waiting ?? 0) > 0,
-    job(state, { queue, id }: JobName) {
-      const job = state.byName.get(queue)?.jobs.get(id);
-      return job && listed(job);
+/** For those who call it. An executor runs the definition that knows the owners of queues. */
+export const queues = defineQueues([]);
+
+export function defineQueues(owners: readonly QueueOwner[]) {
+  return defineBuiltIn(import.meta, {
+    name: "synod/queues",
+    version: 5,
+    migrate: (old: Queues, from) => (from === 1 ? fromVersion1(old) : old),
+    initial: (): Queues => ({ byName: new Map(), jobs: 0, sizeBytes: 0 }),
+    errors: { QueueFull },
+    commands: {
+      add,
+      work: (state, report: WorkerReport, context: QueueContext) => work(state, report, context, owners),
+      /** Whether the job is still active under this hold. It is a command, so that other machines can fence their writes with it. */
+      holds,
+      storeOutput,
+      resetLosses: (state, name: JobName, context: QueueContext) =>
+        change(state, name, context, ["active"], (transitions, job) => transitions.resetLosses(job)),
+      retry: (state, name: JobName, context: QueueContext) =>
+        change(state, name, context, ["dead"], (transitions, job) => {
+          if (name.queue.startsWith(timerQueueOf(""))) return setTimerAgain(transitions, job, context);
+          transitions.retry(job);
+        }),
+      remove: (state, name: JobName, context: QueueContext) =>
+        change(state, name, context, ["blocked", "delayed", "waiting", "dead"], (transitions, job) =>
+          transitions.remove(job),
+        ),
+      // Timers run the following commands.
+      wake: (state, name: JobName, context: QueueContext) =>
+        change(state, name, context, ["delayed"], (transitions, job) => transitions.wake(job)),
+      forget: (state, name: JobName, context: QueueContext) =>
+        change(state, name, context, ["completed"], (transitions, job) => transitions.remove(job)),
+      expire: (state, lease: LeaseName, context: QueueContext) => expire(state, lease, context, owners),
+      deadLetterTimer,
     },
-    page,
-  },
-});
+    queries: {
+      counts: (state, name: string) => countsOf(state.byName.get(name) ?? newQueue(name)),
+      summaries: (state, after: string, { now }) => summaries(state, after, now, owners),
+      hasWaiting: (state, name: string) => (state.byName.get(name)?.counts.waiting ?? 0) > 0,
+      job(state, { queue, id }: JobName) {
+        const job = state.byName.get(queue)?.jobs.get(id);
+        return job && listed(job);
+      },
+      page,
+    },
+  });
+}
 
 /** @throws RangeError */
 export function requireJobSettings({ delayMs, attempts, backoffMs, keepIdMs, maxJobs, maxBytes }: JobSettings): void {
@@ -181,11 +188,11 @@ function requireRoom(
   );
 }
 
-function work(state: Queues, report: WorkerReport, context: QueueContext): Assignment {
+function work(state: Queues, report: WorkerReport, context: QueueContext, owners: readonly QueueOwner[]): Assignment {
   requireWhole("timeoutMs", report.timeoutMs, 1);
   requireWhole("wanted", report.wanted, 0, jobLimits.pageJobs);
   const queue = state.byName.get(report.queue) ?? newQueue(report.queue);
-  const transitions = new JobTransitions(state, queue, context);
+  const transitions = new JobTransitions(state, queue, context, owners);
   const held = queue.leases.get(report.lease);
   if (held !== undefined) {
     context.cancel(held.timer);
@@ -260,13 +267,13 @@ function take(
   return { jobs, isLimited: false };
 }
 
-function expire(state: Queues, input: Pick<WorkerReport, "queue" | "lease">, context: QueueContext): void {
+function expire(state: Queues, input: LeaseName, context: QueueContext, owners: readonly QueueOwner[]): void {
   const queue = state.byName.get(input.queue);
   const lease = queue?.leases.get(input.lease);
   if (queue === undefined || lease === undefined) return;
   queue.leases.delete(input.lease);
   context.cancel(lease.timer);
-  const transitions = new JobTransitions(state, queue, context);
+  const transitions = new JobTransitions(state, queue, context, owners);
   for (const id of [...lease.ids].toReversed()) {
     const job = queue.jobs.get(id);
     if (job !== undefined) transitions.lose(job, lease.ids.size);
@@ -298,7 +305,8 @@ function deadLetterTimer(
 
 function setTimerAgain(transitions: JobTransitions, job: StoredJob, context: QueueContext): void {
   const { command, input } = Object(decodeData(job.data));
-  Reflect.get(context, setTimerOf)(transitions.queue.name.slice(timerQueueOf("").length), command, input);
+  const machine = transitions.queue.name.slice(timerQueueOf("").length);
+  context.machineByName({ machine, version: 0 }).setTimer(command, input);
   transitions.remove(job);
 }
 

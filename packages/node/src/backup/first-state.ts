@@ -13,6 +13,7 @@ import { unchanged, type NodeRole } from "@synod/protocol/internal";
 import { SnapshotMismatch } from "@synod/replica/internal";
 import { FileLog, FileSnapshots, nodeFiles, SnapshotFile, StorageError } from "@synod/storage/internal";
 import { ByteWriter, DecodeError, newCodec } from "@synod/wire";
+import { builtInMachines } from "@synod/workflows/internal";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
 import type { Backup } from "./backup-file.ts";
@@ -86,7 +87,7 @@ function stateOf(
 ): Iterable<Uint8Array> {
   const isCurrent = storeModuleOf(plan, folder.cluster) !== keyValueModule;
   const runsMachines = plan.joiners !== undefined;
-  const kept = runsMachines ? backup.state() : withoutMachines(backup.state(), machine);
+  const kept = runsMachines ? backup.state() : withoutMachines(backup.state(), machine, builtInMachines);
   const state = withoutSessions(kept, machine, slot, isCurrent);
   return keepsMemberships(plan) ? withMemberships(memberships, state) : state;
 }

@@ -2,11 +2,11 @@
  * Cancels a run and its children. From then on, the machine refuses each report of an instance that does not know of it. So the
  * function gets RunCancelled, even if its last step has just ended.
  */
-import { runQueueOf, queues } from "@synod/jobs/internal";
+import { queues } from "@synod/jobs/internal";
 import { RunCancelled } from "@synod/machines/internal";
 import { failureOf } from "./failure.ts";
 import { partsOfKey, type RunName, type StepOutcome } from "./history.ts";
-import { RunLifecycle, type StoredRun, type WorkflowContext, type Workflows } from "./run-state.ts";
+import { runQueueOf, RunLifecycle, type StoredRun, type WorkflowContext, type Workflows } from "./run-state.ts";
 
 export interface CancelRequest extends RunName {
   /** Ends it at once, without its clean-up. */

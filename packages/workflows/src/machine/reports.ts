@@ -1,6 +1,6 @@
 /** Stores what an instance reports about a run. */
-import { decodeData, jobLimits, runQueueOf, queues } from "@synod/jobs/internal";
-import { callByName, requireText, requireWhole } from "@synod/machines/internal";
+import { decodeData, jobLimits, queues } from "@synod/jobs/internal";
+import { requireText, requireWhole } from "@synod/machines/internal";
 import { arrivalsOf } from "./arrivals.ts";
 import { cancelledOutcome } from "./cancel.ts";
 import { notePause } from "./deploys.ts";
@@ -8,7 +8,14 @@ import { failureOf } from "./failure.ts";
 import { decodeEntry, encodeEntry, inputKey, startKeyOf, partsOfKey } from "./history.ts";
 import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "./history.ts";
 import { encodeValue, workflowLimits } from "./limits.ts";
-import { RunLifecycle, type StoredRun, type StoredStep, type WorkflowContext, type Workflows } from "./run-state.ts";
+import {
+  runQueueOf,
+  RunLifecycle,
+  type StoredRun,
+  type StoredStep,
+  type WorkflowContext,
+  type Workflows,
+} from "./run-state.ts";
 import { sizeOfSignal } from "./signals.ts";
 
 type EventOf<Type> = Extract<StepEvent, { readonly type: Type }>;
@@ -173,11 +180,13 @@ function storeOutput({ run }: RunLifecycle, { key, value }: EventOf<"output">, c
 }
 
 function call({ context }: RunLifecycle, { machine, version, command, input }: EventOf<"call">): StepOutcome {
-  return Reflect.get(context, callByName)(
-    { machine, version, name: command, input: decodeData(input) },
-    (answer: unknown) => ({ value: encodeValue(`the answer of ${command}`, answer) }),
-    failureOf,
-  );
+  const value = decodeData(input);
+  const called = context.machineByName({ machine, version });
+  try {
+    return called.call(command, value, (answer) => ({ value: encodeValue(`the answer of ${command}`, answer) }));
+  } catch (thrown) {
+    return failureOf(thrown, called.errors);
+  }
 }
 
 function startChild(lifecycle: RunLifecycle, { key, id, input, opensStart }: EventOf<"child">): void {

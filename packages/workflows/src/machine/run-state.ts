@@ -6,8 +6,8 @@
  *                |   v
  *        waiting, paused or failed
  */
-import { jobLimits, defaultJobSettings, newJob, runQueueOf, queues } from "@synod/jobs/internal";
-import { type CommandContext, QueueFull, requireText } from "@synod/machines/internal";
+import { jobLimits, defaultJobSettings, newJob, queues } from "@synod/jobs/internal";
+import { type BuiltInContext, QueueFull, requireText } from "@synod/machines/internal";
 import { partsOfKey } from "./history.ts";
 import type { Checked, FailedStep, OpenStep, RunName, RunState, StepOutcome, StoredSignal } from "./history.ts";
 import { defaultKeepMs, workflowLimits } from "./limits.ts";
@@ -99,7 +99,12 @@ export interface StoredWorkflow {
 }
 
 export type Workflows = Map<string, StoredWorkflow>;
-export type WorkflowContext = CommandContext<
+/** The queue whose jobs are the runs of a workflow. */
+export function runQueueOf(workflow: string): string {
+  return `synod/workflows/${workflow}`;
+}
+
+export type WorkflowContext = BuiltInContext<
   "due" | "resume" | "resumePaused" | "cancel" | "forget" | "keepAnew" | "retryChild"
 >;
 

@@ -1,6 +1,6 @@
 /** The machine of all workflows of a cluster. It stores the runs, and instances run their functions. */
-import { decodeData, runQueueOf, queues } from "@synod/jobs/internal";
-import { defineMachine, pageByName, notFound } from "@synod/machines/internal";
+import { decodeData, queues } from "@synod/jobs/internal";
+import { defineBuiltIn, pageByName, notFound } from "@synod/machines/internal";
 import { cancel } from "./cancel.ts";
 import { adopt, join, keepAnew, pausesByOthers, resumePaused } from "./deploys.ts";
 import { failureOf } from "./failure.ts";
@@ -9,10 +9,17 @@ import type { RunName, StepOutcome } from "./history.ts";
 import { list, read, type WorkflowSummary } from "./reads.ts";
 import { advance, finish, outcomeWhenDue, pauseAborted } from "./reports.ts";
 import { retry, retryChild } from "./retry.ts";
-import { RunLifecycle, newWorkflow, type NewRun, type WorkflowContext, type Workflows } from "./run-state.ts";
+import {
+  runQueueOf,
+  RunLifecycle,
+  newWorkflow,
+  type NewRun,
+  type WorkflowContext,
+  type Workflows,
+} from "./run-state.ts";
 import { signal } from "./signals.ts";
 
-export const workflows = defineMachine(import.meta, {
+export const workflows = defineBuiltIn(import.meta, {
   name: "synod/workflows",
   version: 2,
   migrate: fromVersion1,

@@ -1,12 +1,12 @@
 /** The part of an instance that works on the runs of one workflow. It takes their jobs as any worker does. */
 import { pause, run, type Routine, Closed, command, pauseMs, rethrow, until, type Link } from "@synod/calls/internal";
-import { decodeData, runQueueOf, type TakenJob } from "@synod/jobs/internal";
+import { decodeData, type TakenJob } from "@synod/jobs/internal";
 import { WorkerLoop } from "@synod/jobs/internal/worker";
 import type { AnswerOf } from "@synod/machines/internal";
 import { cancelledError } from "../machine/cancel.ts";
 import type { Lineage } from "../machine/deploys.ts";
 import type { RunPage } from "../machine/reads.ts";
-import type { RunJob } from "../machine/run-state.ts";
+import { runQueueOf, type RunJob } from "../machine/run-state.ts";
 import { workflows } from "../machine/workflows.ts";
 import { Execution, type ExecutionEnd, type HeldJob, type Instance, type LoadedRun } from "./execution.ts";
 import type { Finished } from "./give-cancel.ts";

@@ -63,7 +63,8 @@ export class SimulatedExecutor implements ExecutorLink {
 
   constructor(options: SimulatedExecutorOptions) {
     this.#options = options;
-    this.#code = [...new Map([...builtInMachines, ...options.code].map((each) => [each.name, each])).values()];
+    const builtIn = builtInMachines.map(({ definition }) => definition);
+    this.#code = [...new Map([...builtIn, ...options.code].map((each) => [each.name, each])).values()];
     this.code = this.#code.map(({ name, version }) => ({ machine: name, version }));
     this.#invocationMs = options.randomness.pick(invocationsMs);
   }
@@ -86,6 +87,7 @@ export class SimulatedExecutor implements ExecutorLink {
   #newExecutor(): Executor {
     const { now, wallClock, pieceBytes } = this.#options;
     return new Executor(
+      builtInMachines,
       this.#code.map((each) => this.#observed(each)),
       {
         wallClock,

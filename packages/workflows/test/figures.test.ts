@@ -1,6 +1,7 @@
 import { defineMachine } from "@synod/machines/internal";
 import { expect, test } from "vitest";
-import { oneExecutor } from "./one-executor.ts";
+import { oneExecutor } from "../../executor/test/one-executor.ts";
+import { builtInMachines } from "../src/machine/built-in.ts";
 
 function start() {
   const executor = oneExecutor(
@@ -16,6 +17,7 @@ function start() {
         slow: (): void => void (executor.clocks.steadyMs += 7),
       },
     }),
+    builtInMachines,
   );
   return executor;
 }

@@ -1,0 +1,77 @@
+/** A machine that every node has without being told. Executors know about it only what it says here. */
+import type { Need } from "./calls.ts";
+import { defineMachine } from "./definition.ts";
+import type { CommandContext, ErrorClasses, MachineDefinition, MachineOptions, QueryContext } from "./definition.ts";
+import type { AnswerOf, InputOf, NamesOf } from "./inferred.ts";
+import type { FittingTimers } from "./timer-types.ts";
+
+/** @typeParam Figures what all built-in machines of an executor together tell operators */
+export interface BuiltInMachine<Figures = object> {
+  readonly definition: MachineDefinition;
+  /** Returns what it adds to the context of every command. */
+  readonly context?: (tools: ContextTools) => Partial<CommandContext>;
+  /** By command: the share of the quota up to which it may add data. The others have no limit, because they make room. */
+  readonly shares: ReadonlyMap<string, number>;
+  /** What its callers get in place of `QuotaExceeded`. */
+  readonly quotaError?: new (message: string) => Error;
+  /** @param state undefined before its first call; it may be of an earlier version */
+  figures?(state: object | undefined, nowMs: number): Partial<Figures>;
+  /** Returns the call of its own command that keeps a failed timer of any machine, and a notice for the node's log. */
+  readonly keepFailedTimer?: (timer: FailedTimer) => {
+    readonly command: string;
+    readonly input: unknown;
+    readonly notice: string;
+  };
+}
+
+export interface ContextTools {
+  /** Runs a command of a machine within the present one, and returns its answer. */
+  readonly call: <Machine extends MachineDefinition, Name extends NamesOf<Machine["commands"]> & string>(
+    machine: Machine,
+    command: Name,
+    input: InputOf<Machine["commands"][Name], undefined>[0],
+  ) => AnswerOf<Machine["commands"][Name]>;
+  /** Returns a random id. */
+  readonly newId: () => string;
+}
+
+export interface FailedTimer {
+  readonly machine: string;
+  readonly id: number;
+  readonly command: string;
+  readonly input: unknown;
+  /** What it has thrown. */
+  readonly failure: unknown;
+}
+
+/** The third argument of the commands of a built-in machine. */
+export interface BuiltInContext<Timers extends string | object = string> extends CommandContext<Timers> {
+  /** For a machine whose definition the caller lacks. @throws RefusalError if this node lacks its code, too */
+  readonly machineByName: (need: Need) => NamedMachine;
+}
+
+export interface NamedMachine {
+  readonly errors: ErrorClasses;
+  /** Runs a command, and returns what `copy` makes of its answer. If `copy` throws, the command is undone. */
+  call<Answer>(command: string, input: unknown, copy: (answer: unknown) => Answer): Answer;
+  /** Runs a command in a transaction of its own, as soon as possible after this one. Returns the timer's id. */
+  setTimer(command: string, input: unknown): number;
+}
+
+type Functions<State, Context> = Readonly<Record<string, (state: State, input: never, context: Context) => unknown>>;
+type Nothing = Record<never, never>;
+
+/** Like `defineMachine`, for commands that take a `BuiltInContext`. It runs only as the definition of a `BuiltInMachine`. */
+export const defineBuiltIn = defineMachine as <
+  State extends object,
+  CommandName extends string,
+  Commands extends Functions<State, BuiltInContext<CommandName>>,
+  Queries extends Functions<State, QueryContext>,
+  Errors extends ErrorClasses = Nothing,
+  OldState = never,
+>(
+  module: { readonly url?: string },
+  options: MachineOptions<State, Commands, Queries, Nothing, Errors, OldState> & {
+    readonly commands: Readonly<Record<CommandName, unknown>>;
+  } & NoInfer<FittingTimers<Commands, Nothing>>,
+) => NoInfer<MachineDefinition<State, Commands, Queries, Nothing, Errors>>;
