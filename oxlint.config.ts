@@ -1,26 +1,39 @@
+import { posix } from "node:path";
 import { createProjectGraphAsync } from "nx/src/devkit-exports.js";
 import { defineConfig, type OxlintOverride } from "oxlint";
+import { workspacePackages } from "./tools/workspace.ts";
 
 // The boundary rule reads the project graph from Nx's cache and passes everything where there is none, as in a fresh
 // clone. So the graph is made here, before any file is linted.
 await createProjectGraphAsync();
 
-/** Arrows point down: what a layer may import, by the tags in each package's package.json. */
-const layers = [
-  { sourceTag: "layer:ground", onlyDependOnLibsWithTags: ["layer:ground"] },
-  { sourceTag: "layer:adapter", onlyDependOnLibsWithTags: ["layer:ground"] },
-  { sourceTag: "layer:runtime", onlyDependOnLibsWithTags: ["layer:runtime", "layer:adapter", "layer:ground"] },
-  {
-    sourceTag: "layer:command",
-    onlyDependOnLibsWithTags: ["layer:command", "layer:runtime", "layer:adapter", "layer:ground"],
-  },
-  {
-    sourceTag: "layer:app",
-    onlyDependOnLibsWithTags: ["layer:command", "layer:runtime", "layer:adapter", "layer:ground"],
-  },
-  { sourceTag: "package:protocol", notDependOnLibsWithTags: ["*"] },
-  { sourceTag: "package:linearizability", notDependOnLibsWithTags: ["*"] },
-  { sourceTag: "package:wire", onlyDependOnLibsWithTags: ["package:protocol"] },
+const tagsOf = (kind: string, names: readonly string[]): string[] => names.map((name) => `${kind}:${name}`);
+const group = (name: string, mayImport: readonly string[]) => ({
+  sourceTag: `group:${name}`,
+  onlyDependOnLibsWithTags: tagsOf("group", mayImport),
+});
+const importsOnly = (name: string, packages: readonly string[]) => ({
+  sourceTag: `package:${name}`,
+  onlyDependOnLibsWithTags: tagsOf("package", packages),
+});
+/** Not through other packages, either. */
+const neverImports = (name: string, packages: readonly string[]) => ({
+  sourceTag: `package:${name}`,
+  notDependOnLibsWithTags: tagsOf("package", packages),
+});
+
+/** What the sources of a package may import, by the tags in its package.json. */
+const borders = [
+  group("core", ["core"]),
+  group("product", ["core", "product"]),
+  group("laboratory", ["core", "product", "laboratory"]),
+  group("command", ["core", "product", "laboratory"]),
+  importsOnly("protocol", []),
+  importsOnly("linearizability", []),
+  importsOnly("wire", ["protocol"]),
+  ...["storage", "transports", "signatures", "replica"].map((name) => importsOnly(name, ["protocol", "wire"])),
+  importsOnly("store", ["protocol", "wire", "replica"]),
+  neverImports("jobs", ["workflows"]),
 ];
 
 const nothing = {
@@ -34,7 +47,7 @@ const noNode = {
 const noEffect = {
   regex: "^(effect|@effect/.*)(/|$)",
   message:
-    "This package may not import Effect, because its code runs for each message. Use Effect in actors, client, cluster or an app.",
+    "This package may not import Effect, because its code runs for each message. Use Effect in a client, a worker or an app.",
 };
 const partsOfEffect = {
   regex: "^effect(/cli)?$",
@@ -56,6 +69,15 @@ const noClock = [
 const guesses = "It takes every error for a missing file. Use isThere or readIfThere of @synod/storage.";
 const noGuess = { name: "node:fs", importNames: ["existsSync"], message: guesses };
 
+const noFacade = {
+  name: "@synod/machines",
+  message: "This entry gathers names for users. Import each name from the package that declares it.",
+};
+const noOtherSources = {
+  regex: "^(\\.\\./)+(packages/)?[a-z-]+/src/",
+  message: "Import another package by its name.",
+};
+
 const fakeable = {
   timers: ["setTimeout", "setInterval", "setImmediate", "clearTimeout", "clearInterval", "clearImmediate"],
   perf_hooks: ["performance"],
@@ -65,12 +87,19 @@ const noFakeTime = Object.entries(fakeable).flatMap(([module, names]) =>
 );
 
 const allSources = ["{packages,apps}/*/src/**/*.{ts,tsx}"];
+const allTests = ["{packages,apps}/*/test/**"];
+const machineFolders = ["packages/{jobs,workflows}/src/machine/**/*.ts"];
+const internalEntries = workspacePackages().flatMap(({ folder, exports }) =>
+  [...exports]
+    .filter(([subpath]) => subpath.includes("/internal"))
+    .map(([, targets]) => posix.join(folder, targets.get("@synod/source") ?? "")),
+);
 const sourcesOf = (...packages: string[]): string[] => packages.map((name) => `packages/${name}/src/**/*.ts`);
 
 /** What some files may not import. Later entries replace earlier ones. */
 const withoutImports = (files: string[], ...patterns: { regex: string; message: string }[]): OxlintOverride => ({
   files,
-  rules: { "no-restricted-imports": ["error", { paths: [noGuess], patterns }] },
+  rules: { "no-restricted-imports": ["error", { paths: [noGuess, noFacade], patterns }] },
 });
 
 /** Rules without options. */
@@ -90,21 +119,13 @@ const plainRules = [
 export default defineConfig({
   options: { typeAware: true, reportUnusedDisableDirectives: "error" },
   plugins: ["typescript"],
-  jsPlugins: [{ name: "@nx", specifier: "@nx/eslint-plugin" }],
+  jsPlugins: [{ name: "@nx", specifier: "@nx/eslint-plugin" }, "./tools/lint-rules.ts"],
   categories: { correctness: "off" },
   env: { node: true, browser: true },
   rules: {
     ...Object.fromEntries(plainRules.map((name) => [name, "error"])),
-    "@nx/enforce-module-boundaries": [
-      "error",
-      {
-        depConstraints: layers,
-        allowCircularSelfDependency: true,
-        // Loaded later where it is not always needed: what makes certificates, and what signs messages. Only tests
-        // import the test tools at once.
-        checkDynamicDependenciesExceptions: ["@synod/node", "@synod/signatures", "@synod/test-tools/internal"],
-      },
-    ],
+    "@nx/enforce-module-boundaries": ["error", { depConstraints: borders, allowCircularSelfDependency: true }],
+    "synod/one-assignment": "error",
     "no-unused-vars": ["error", { argsIgnorePattern: "^_", varsIgnorePattern: "^_" }],
     "typescript/consistent-type-imports": ["error", { disallowTypeAnnotations: false }],
     // A role names the messages it answers and drops the rest by a default; a switch without one names them all.
@@ -112,10 +133,9 @@ export default defineConfig({
   },
   overrides: [
     // Tests may import upwards. Nx makes its graph from each package.json alone, so they add no circle to it.
-    {
-      files: ["examples/**", "tools/**", "{packages,apps}/*/test/**"],
-      rules: { "@nx/enforce-module-boundaries": "off" },
-    },
+    { files: ["examples/**", "tools/**", ...allTests], rules: { "@nx/enforce-module-boundaries": "off" } },
+    { files: allTests, rules: { "no-restricted-imports": ["error", { patterns: [noOtherSources] }] } },
+    { files: internalEntries, rules: { "synod/own-exports": "error" } },
     {
       files: allSources,
       rules: { "no-restricted-properties": ["error", { property: "existsSync", message: guesses }] },
@@ -123,13 +143,17 @@ export default defineConfig({
     withoutImports(allSources, partsOfEffect),
     withoutImports(sourcesOf("driver", "etcd", "signatures", "storage", "transports"), noEffect),
     withoutImports(
-      sourcesOf("wire", "linearizability", "replica", "store", "machines", "stage", "world", "museum", "simulator"),
+      [
+        ...sourcesOf("wire", "replica", "store", "values", "machines", "executor", "node-state"),
+        ...sourcesOf("linearizability", "stage", "world", "museum", "simulator"),
+        ...machineFolders,
+      ],
       noEffect,
       noNode,
     ),
     withoutImports(sourcesOf("protocol"), nothing),
     {
-      files: sourcesOf("actors", "client", "cluster", "etcd", "node", "transports"),
+      files: sourcesOf("actors", "calls", "client", "cluster", "etcd", "jobs", "node", "transports", "workflows"),
       rules: { "no-restricted-globals": ["error", ...noFakeTime] },
     },
     {

@@ -7,6 +7,7 @@ import { root } from "./workspace.ts";
 
 const boundary = "@nx(enforce-module-boundaries)";
 const imports = "eslint(no-restricted-imports)";
+const ownExports = "synod(own-exports)";
 
 interface Diagnostic {
   readonly code: string;
@@ -18,7 +19,12 @@ interface Diagnostic {
 function lint(files: Readonly<Record<string, readonly string[]>>): Readonly<Record<string, readonly string[][]>> {
   const cwd = mkdtempSync(join(tmpdir(), "synod-lint-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  const settings = ["{packages,apps}/*/{package,tsconfig}.json", "{nx,package,tsconfig*}.json", "oxlint.config.ts"];
+  const settings = [
+    "{packages,apps}/*/{package,tsconfig}.json",
+    "{nx,package,tsconfig*}.json",
+    "oxlint.config.ts",
+    "tools/{lint-rules,workspace}.ts",
+  ];
   for (const path of globSync(settings, { cwd: root })) cpSync(join(root, path), join(cwd, path));
   // The links to Synod's packages are relative, so they lead into the copy.
   cpSync(join(root, "node_modules/@synod"), join(cwd, "node_modules/@synod"), {
@@ -78,18 +84,30 @@ test("packages may not import some modules", () => {
       effect: [imports],
     },
     [entryOf("storage")]: { "@synod/transports": [boundary], "@synod/driver": [boundary], effect: [imports] },
-    [entryOf("transports")]: { "@synod/machines": [boundary], "@synod/cluster": [boundary] },
+    [entryOf("transports")]: { "@synod/signatures": [boundary], "@synod/cluster": [boundary] },
     [entryOf("machines")]: { "node:fs": [imports], "@synod/client": [boundary] },
     [entryOf("stage")]: { "@synod/world": [boundary] },
-    [entryOf("driver")]: { effect: [imports], "effect/testing": [imports], "@effect/platform-node": [imports] },
+    [entryOf("driver")]: {
+      "@synod/store": [boundary],
+      effect: [imports],
+      "effect/testing": [imports],
+      "@effect/platform-node": [imports],
+    },
     [entryOf("world")]: { "node:timers": [imports], effect: [imports] },
-    [entryOf("actors")]: { effect: [imports] },
+    [entryOf("actors")]: { effect: [imports], "@synod/machines": [imports], "@synod/linearizability": [boundary] },
+    [entryOf("values")]: { "node:v8": [imports] },
+    [entryOf("executor")]: { "effect/Effect": [imports] },
+    "packages/jobs/src/machine/a.ts": { "node:fs": [imports], "@synod/workflows/internal": [boundary] },
+    "packages/workflows/src/machine/a.ts": { "effect/Effect": [imports] },
+    "packages/client/src/internal.ts": { "@synod/store": [ownExports], "@synod/calls/internal": [ownExports] },
+    "packages/jobs/test/a.test.ts": { "../../client/src/index.ts": [imports] },
+    "apps/console/src/a.ts": { "@synod/stage": [boundary] },
     [entryOf("cluster")]: { "../../../apps/synod/src/main.ts": [boundary], "@synod/cli/output": [boundary] },
   };
   expect(brokenByImports(forbidden)).toEqual(forbidden);
 });
 
-test("packages may import the layers below them", () => {
+test("packages may import what is below them, and tests also what is above", () => {
   const allowed: Broken = {
     [entryOf("protocol")]: { "./ballot.ts": [] },
     [entryOf("wire")]: { "@synod/protocol": [] },
@@ -97,7 +115,9 @@ test("packages may import the layers below them", () => {
     [entryOf("driver")]: { "@synod/storage": [] },
     [entryOf("world")]: { "@synod/driver": [] },
     [entryOf("actors")]: { "effect/Effect": [] },
-    "apps/synod/src/main.ts": { "@synod/cluster": [] },
+    "packages/jobs/src/worker/a.ts": { "node:fs": [] },
+    "packages/jobs/test/a.test.ts": { "@synod/client/testing": [], "@synod/machines": [] },
+    "apps/synod/src/main.ts": { "@synod/cluster": [], "@synod/stage": [] },
   };
   expect(brokenByImports(allowed)).toEqual(allowed);
 });
@@ -116,10 +136,17 @@ test("the protocol has no clock, timer or randomness of its own", () => {
   expect(broken).toEqual(Object.values(expressions).map((rule) => expect.arrayContaining([`eslint(${rule})`])));
 });
 
-test("sources may not use existsSync or a global timer, and tests are linted with their types", () => {
+test("sources may not use existsSync or a global timer, only swaps use tuples, and tests are linted with their types", () => {
   const source = entryOf("client");
   const aTest = "packages/client/test/a.test.ts";
+  const tuples = {
+    "export let [a, b] = [1, 2] as [number, number];": ["synod(one-assignment)"],
+    "[a, b] = [b, a + b];": ["synod(one-assignment)"],
+    "[a, b] = [b, a];": [],
+    "export const [c, d] = [...new Set([a, b])];": [],
+  };
   const broken = lint({
+    [entryOf("wire")]: Object.keys(tuples),
     [source]: [
       'export { existsSync } from "node:fs";',
       'import fs from "node:fs";',
@@ -129,6 +156,7 @@ test("sources may not use existsSync or a global timer, and tests are linted wit
     [aTest]: ["Promise.withResolvers().promise.then(Date.now);"],
   });
   expect(broken).toEqual({
+    [entryOf("wire")]: Object.values(tuples),
     [source]: [[imports], [], ["eslint(no-restricted-properties)"], ["eslint(no-restricted-globals)"]],
     [aTest]: [["typescript(no-floating-promises)"]],
   });

@@ -14,7 +14,8 @@ export async function allProtocols(): Promise<readonly string[]> {
   const alone = await measure(1, 1);
   const together = await measure(512, 5);
   const rows = names.map((name, index) => {
-    const [one = [], many = []] = [alone[index], together[index]];
+    const one = alone[index] ?? [];
+    const many = together[index] ?? [];
     return [
       `\`${name}\``,
       one[0]?.nodes ?? "",

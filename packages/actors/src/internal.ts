@@ -12,7 +12,6 @@ export * from "./node-keys.ts";
 export { isSameStart, isStartMark, NodeStarts, type StartMark } from "./node-starts.ts";
 export { callsToParent, notifyParent, obeyParent } from "./parent.ts";
 export * from "./placement.ts";
-export type { Joiners, ProtocolOptions } from "@synod/protocol/internal";
 export type { Plan, Surroundings } from "./protocols/hosted.ts";
 export * from "./real-time.ts";
 export { roleFolder, type ClusterFolder } from "./child.ts";

@@ -23,7 +23,6 @@ export { standingOf } from "./prompt/standing.ts";
 export { membersIn } from "./status.ts";
 export { oneLine } from "./prompt/visible.ts";
 export { sharingResults } from "./base/shared-result.ts";
-export { isDeadline, type StoreStatus } from "@synod/store/internal";
 export { overNetwork } from "./session/pipelines.ts";
 export { SessionStore, type Decode, type Encode, type ReadOptions } from "./key-value/replicated-store.ts";
 export type { ReplicatedStore, StoreCallOptions, WaitOptions } from "./key-value/replicated-store.ts";

@@ -127,7 +127,8 @@ test("a command whose reply does not fit is not run, because later ones may have
   const cluster = new ScriptedCluster({ machine });
   const call = (count: number): Promise<unknown> =>
     cluster.session.command((writer) => encodeJson(writer, count), readJson).catch((failure: unknown) => failure);
-  const [, second] = [call(filling), call(1)];
+  void call(filling);
+  const second = call(1);
   answerAll(cluster);
   expect(await second).toMatchObject({ outcome: "not-run", message: expect.stringContaining("call it again") });
 });

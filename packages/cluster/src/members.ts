@@ -2,7 +2,8 @@
  * Changes the members of a running cluster. The threads of a new node start before it becomes a member, and those
  * of a removed node run until the others no longer need it.
  */
-import { runPromise, type Joiners, type Supervisor } from "@synod/actors/internal";
+import { runPromise, type Supervisor } from "@synod/actors/internal";
+import type { Joiners } from "@synod/protocol/internal";
 import { ChangeRefused, type CallOptions, admit } from "@synod/calls/internal";
 import type { AdministratorClient, ChangeMade } from "@synod/client";
 import { standingOf } from "@synod/client/internal";

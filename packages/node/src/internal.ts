@@ -21,7 +21,6 @@ export { writeNewCluster, type NewClusterOptions, type NewGeneration } from "./r
 export { planRecovery, type Findings } from "./recovery/recover.ts";
 export { clusterOfTarget, foldersOf, loadTarget, withoutRemoved, type Target } from "./recovery/target.ts";
 export { readYaml } from "./config/text-file.ts";
-export { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 export { Archive } from "./backup/continuous/archive.ts";
 export { BackupError } from "./backup/continuous/backup-error.ts";
 export { openArchive, openArchives } from "./backup/continuous/open.ts";

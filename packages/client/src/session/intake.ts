@@ -160,7 +160,8 @@ export class Batch implements ReplyVisitor {
     const decode = this.#decodes[index];
     const reject = this.#rejects[index];
     const signal = this.#signals?.get(index)?.signal;
-    const [since = 0, deadline = 0] = [this.#since[index], this.#deadlines[index]];
+    const since = this.#since[index] ?? 0;
+    const deadline = this.#deadlines[index] ?? 0;
     const resolve = this.#settle(index);
     if (decode === undefined || resolve === undefined || reject === undefined) throw new RangeError(`no call ${index}`);
     to.date(now);

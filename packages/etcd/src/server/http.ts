@@ -83,7 +83,8 @@ async function* bodyAfter(
 }
 
 export function serveHttp2(gateway: Gateway, stream: Http2Stream): void {
-  const [method = "GET", path = "/"] = [stream.header(":method"), stream.header(":path")];
+  const method = stream.header(":method") ?? "GET";
+  const path = stream.header(":path") ?? "/";
   const answer: HttpAnswer = {
     begin(status, type, isEndless) {
       stream.isFinite = isEndless !== true;

@@ -78,7 +78,8 @@ export function favourite(candidates: readonly Candidate[]): Candidate | undefin
 function isBelow(one: Value, other: Value): boolean {
   const length = Math.min(one.length, other.length);
   for (let at = 0; at < length; at++) {
-    const [left = 0, right = 0] = [one[at], other[at]];
+    const left = one[at] ?? 0;
+    const right = other[at] ?? 0;
     if (left !== right) return left < right;
   }
   return one.length < other.length;

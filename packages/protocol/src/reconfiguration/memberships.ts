@@ -190,7 +190,10 @@ export function decodeMembership(value: Value): Membership | undefined {
 
 /** Reads four bytes without a DataView. Every heartbeat contains memberships, and creating a view would take longer. */
 function u32(value: Value, at: number): number {
-  const [first = 0, second = 0, third = 0, fourth = 0] = [value[at], value[at + 1], value[at + 2], value[at + 3]];
+  const first = value[at] ?? 0;
+  const second = value[at + 1] ?? 0;
+  const third = value[at + 2] ?? 0;
+  const fourth = value[at + 3] ?? 0;
   return (first | (second << 8) | (third << 16) | (fourth << 24)) >>> 0;
 }
 

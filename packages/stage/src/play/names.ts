@@ -34,7 +34,8 @@ const manyNumbers = 4;
 /** `1, 2 and 3`, or `1 to 4`; each once. */
 export function numbersOf(numbers: readonly number[], last = "and"): string {
   const inOrder = [...new Set(numbers)].sort((one, other) => one - other);
-  const [first = 0, end = 0] = [inOrder[0], inOrder.at(-1)];
+  const first = inOrder[0] ?? 0;
+  const end = inOrder.at(-1) ?? 0;
   const areInRow = end - first === inOrder.length - 1;
   return areInRow && inOrder.length >= manyNumbers ? `${first} to ${end}` : listOf(inOrder.map(String), last);
 }

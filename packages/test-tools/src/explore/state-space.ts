@@ -175,7 +175,8 @@ export class StateSpace<
       if (!role.isWithin(other[index] ?? 0, positions[index] ?? 0)) return far;
     }
     for (const [index, role] of this.roles.entries()) {
-      const [from = 0, to = 0] = [positions[index], other[index]];
+      const from = positions[index] ?? 0;
+      const to = other[index] ?? 0;
       if (from === to) continue;
       const inbox = inboxes[index] ?? noMessages;
       if (this.#allAct) distance += role.quietDistance(from, inbox, to);

@@ -71,7 +71,8 @@ export class WorkflowChecker {
   completed(id: string, plan: Plan, trail: Trail): void {
     this.#passOn(id, trail);
     for (const [place, part] of plan.entries()) {
-      const [entry = "nothing", allowed] = [trail[place], entriesFor(id, plan, place)];
+      const entry = trail[place] ?? "nothing";
+      const allowed = entriesFor(id, plan, place);
       if (!allowed.includes(entry.replaceAll(/[#:]\d+/g, ""))) {
         this.broken(`the result of the run ${id} has "${entry}" in place of "${allowed.join('" or "')}"`);
       }
