@@ -2,8 +2,9 @@
 import { setImmediate, setTimeout } from "node:timers";
 import { getHeapStatistics } from "node:v8";
 
-/** The length of a period, which is longer for a large heap. */
+/** The length of a period for a small heap. */
 const minPeriodMs = 10_000;
+/** For a large heap, a period has a millisecond for each of these bytes. */
 const heapBytesPerMs = 4000;
 /** A thread is quiet below a quarter of its peak load, if that was at least this share of a core. */
 const minPeakLoad = 0.05;

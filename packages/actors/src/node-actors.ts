@@ -30,8 +30,9 @@ export type ThreadParts = Pick<
   readonly lacksMachine?: boolean;
 };
 
-/** How often replicas compare the small state of a user's `StateMachine`. A mistake in its code is far more likely than faulty memory. */
+/** How often replicas compare a small state of a user's machine, whose code may have a mistake. */
 const machineIntervalMs = 1000;
+/** How often they compare a small store. Only faulty memory makes it differ, which is far less likely. */
 const storeIntervalMs = 10_000;
 
 export class NodeActors {

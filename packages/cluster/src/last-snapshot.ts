@@ -3,10 +3,11 @@ import { pause, type RoleReport, type Supervisor } from "@synod/actors/internal"
 import * as Effect from "effect/Effect";
 
 /**
- * How often, and at which distance in milliseconds, the replicas are asked whether they have reached the same slot. One that is behind
- * may need another's snapshot, for which it alone waits a second.
+ * How often the replicas are asked whether they have reached the same slot. One that is behind may need another's
+ * snapshot, for which it alone waits a second.
  */
 const tries = 250;
+/** The time between two tries. */
 const pauseMs = 20;
 
 /** How often the snapshots are written if the log has grown meanwhile. */

@@ -16,8 +16,9 @@ import { isCommand, readRequest, Requests } from "./requests.ts";
 import { Invocations } from "./invocations.ts";
 import type { ExecutorHost, Turn, TurnResult } from "./turn.ts";
 
-/** Requests, reads and timers each get this long in a turn, or until its batch has this size. So none keeps the others waiting. */
+/** Requests, reads and timers each get this long in a turn, so none keeps the others waiting. */
 const sliceMs = 10;
+/** A slice ends earlier when it has added this much to the batch. */
 const sliceBytes = 1024 * 1024;
 /** A chain of timers also ends its slice where the clock stands still, as in tests. */
 const maxSliceCount = 5000;

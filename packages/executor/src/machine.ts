@@ -15,8 +15,9 @@ const minWritesPieces = 8;
 const writesShare = 0.5;
 /** A base is written this many times as fast as the writes that come meanwhile. */
 const rebaseSpeed = 8;
-/** A base that only corrects the size follows the last one after this long, and a further millisecond for each of these bytes. */
+/** A base that only corrects the size follows the last one after at least this long. */
 const recountMs = 1000;
+/** It waits a further millisecond for each of these bytes in the last base. */
 const recountBytesPerMs = 10_000;
 
 export class Machine {

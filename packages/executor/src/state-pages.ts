@@ -42,8 +42,9 @@ export interface StateRequest {
 
 const defaultLimit = 100;
 const maxLimit = 1000;
-/** A value is small up to this weight: its characters and bytes, and `itemWeight` for each key and value in it. */
+/** A value is small up to this weight. Each of its characters and bytes weighs 1. */
 const smallWeight = 400;
+/** The further weight of each key and value in it. */
 const itemWeight = 8;
 /** The characters or bytes in a page. */
 const partLength = 64 * 1024;

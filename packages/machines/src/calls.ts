@@ -18,8 +18,9 @@ import { errorFrom } from "./error-description.ts";
 export const machineCallKind = { command: 47, query: 48, removal: 49 } as const;
 export const outcomeKind = { answer: 0, error: 1 } as const;
 
-/** In place of a known answer: the query is asked once, or a subscription begins. */
+/** In place of a known answer: the query is asked once. */
 export const askedOnce = 0;
+/** In place of a known answer: a subscription begins. */
 export const nothingKnown = 1;
 /** The name of the query that only makes a machine begin or migrate. */
 export const readyQuery = "";

@@ -5,6 +5,7 @@ import { writeTime, type TimeSource } from "./log-time.ts";
 
 /** If the time in the log is further ahead of the clock, it goes on in steps. */
 const maxAheadMs = 60_000;
+/** The length of such a step. */
 const stepMs = 1000;
 
 export class DueTimes {

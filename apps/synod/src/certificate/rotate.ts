@@ -13,8 +13,9 @@ import { place, type Place } from "../remote/reach.ts";
 import { lockAuthority } from "./authority-lock.ts";
 import { askNodes, reportsOf, type Reports } from "./reports.ts";
 
-/** Nodes and services check their files once a second, so files that were just copied need a moment. */
+/** How often to look. Nodes and services check their files once a second, so files that were just copied need a moment. */
 const looks = 10;
+/** The time between two looks. */
 const pause = "500 millis";
 
 const outcomes = {

@@ -7,9 +7,11 @@ export const quotaShare = 0.8;
 export const fullShare = 0.99;
 /** More than in the alarm SynodHeapNearlyFull, because one look also counts garbage. */
 const heapShare = 0.9;
-/** The same as in the alarms SynodJobWaits, SynodCallStuck and SynodCallAborted. */
+/** As in the alarm SynodJobWaits. */
 const oldJobMs = 600_000;
+/** As in the alarm SynodCallStuck. */
 const stuckMs = 5000;
+/** As in the alarm SynodCallAborted. */
 const recentAbortMs = 900_000;
 const maxListed = 5;
 

@@ -12,8 +12,9 @@ import { betweenTurns, progressField, type ExecutorMessage, type ExecutorSetting
 
 /** The objects of machines may take this share of the heap. The rest is for the drafts of a large command, a new base, and a migration. */
 const heapShare = 1 / 4;
-/** Figures follow each other after this long, and after at least this many times as long as they took. */
+/** The shortest time between two reports of figures. */
 const figuresMs = 1000;
+/** That time is also at least this many times as long as the last figures took. */
 const figuresFactor = 200;
 
 const { modules, clock, port, progress, heapBytes }: ExecutorSettings = workerData;

@@ -9,9 +9,11 @@ import { getEnvironmentData, setEnvironmentData, type Worker } from "node:worker
 export const callLimits = { minMs: 100, defaultMs: 10_000, maxMs: 3_600_000 } as const;
 
 const mebibyte = 2 ** 20;
-/** In MiB: what a node needs without machines, and the range of the default heap. */
+/** The memory that a node needs without machines. */
 const nodeMiB = 192;
+/** The smallest default heap. */
 const minHeapMiB = 64;
+/** The largest default heap. */
 const maxHeapMiB = 4096;
 /** Room for a few of V8's largest objects, which have 1 GiB. */
 const spareMiB = 4096;

@@ -1,7 +1,7 @@
 /** The rules for the headers of a request (RFC 9113, sections 8.1 to 8.3). */
 import type { Header } from "./headers.ts";
 
-/** A bit for each pseudo-header of a request. */
+// A bit for each pseudo-header of a request.
 const method = 1;
 const scheme = 2;
 const path = 4;

@@ -51,8 +51,9 @@ const silentMs = 60_000;
 /** How long a server that closes waits for the answers to calls, in milliseconds. */
 const graceMs = 2000;
 
-/** A connection that drains takes calls for the first time, and closes when they are answered or after the second, in milliseconds. */
+/** A connection that drains takes calls for this long, and closes when they are answered. */
 const drainMs = 2000;
+/** After this time it closes, even with unanswered calls. */
 const maxDrainMs = 10_000;
 
 /** It is high because many clients may be behind one proxy. */

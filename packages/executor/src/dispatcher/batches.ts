@@ -8,8 +8,9 @@ import { encodePart, type BatchPart } from "../journal/journals.ts";
 const defaultPartBytes = 256 * 1024;
 /** Parts of at most this size together are under way. */
 const windowBytes = 2 * 1024 * 1024;
-/** Without progress, they are proposed again after this time. It doubles up to the second value. */
+/** Without progress, batches are proposed again after this time. */
 const minRepeatMs = 500;
+/** The time doubles up to this limit. */
 const maxRepeatMs = 8000;
 const overloadedMs = 40;
 

@@ -2,11 +2,9 @@
 import { partBytes } from "@synod/replica/internal";
 
 const minBlockBytes = 256;
-/**
- * Beyond `largeBytes`, blocks are cut from slabs, because glibc returns only buffers of that size to the system when they are freed.
- * Untouched pages take no memory.
- */
+/** Beyond this size, blocks are cut from slabs. */
 const largeBytes = 4 * 1024 * 1024;
+/** glibc returns only buffers of this size to the system when they are freed. Untouched pages take no memory. */
 const slabBytes = 32 * 1024 * 1024;
 
 export class Blocks {

@@ -62,8 +62,9 @@ export function* encodeBackup(about: About, state: Iterable<Uint8Array>): Genera
 
 /** Lua writes numbers with 14 digits, so its clients of etcd, such as APISIX, lose the end of a longer revision. */
 const shortNumbers = 10 ** 14;
-/** At this rate, the numbers stay short until 2057. */
+/** The time from which slots are counted. */
 const clockStartMs = Date.UTC(2026, 0);
+/** At this rate, the numbers stay short until 2057. */
 const slotsPerMs = 100;
 
 /**

@@ -4,8 +4,9 @@ import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { RoleHost } from "./slow/slow-connections.ts";
 
-/** The time for one successor, and for all of them, in milliseconds. */
+/** The time for one successor. */
 const successorMs = 500;
+/** The time for all successors together. */
 const maxMs = 2000;
 
 /**

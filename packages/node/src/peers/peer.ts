@@ -37,12 +37,15 @@ interface Claimed {
   readonly id: number | undefined;
 }
 
-/** The pauses between two rounds, in milliseconds. A peer that has waited for long asks less often. */
+/** The shortest pause between two rounds. */
 const minPauseMs = 100;
+/** A peer that has waited for long asks less often, up to this pause. */
 const maxPauseMs = 1000;
+/** The pause of a peer that waits for nothing and misses no member. */
 const restMs = 10_000;
-/** A reason to wait is logged when it has lasted this long, and then again and again. */
+/** A reason to wait is logged when it has lasted this long. */
 const tellAfterMs = 2000;
+/** While it lasts, it is logged again at this interval. */
 const tellAgainMs = 60_000;
 /** How long a peer waits after its start for the calls of a cluster that lists it. These come sooner. */
 const callsMs = 3500;

@@ -23,8 +23,9 @@ import { Agenda, Window } from "./window.ts";
 /** Requests of this size together are worth a slot of their own. */
 const collectedBytes = 256 * 1024;
 
-/** A transfer gets time for its three round trips and one more, each as long as phase 1. It delays writes, so this has a limit. */
+/** A transfer gets time for its three round trips and one more, each as long as phase 1. */
 const answerTrips = 4;
+/** The limit of that time in election timeouts, because a transfer delays writes. */
 const maxAnswerElections = 10;
 
 export class Leadership implements Leader {

@@ -14,8 +14,9 @@ export interface FetchOutput {
   readonly deliver: { push(delivery: PartDelivery): unknown };
 }
 
-/** How many parts are requested at once. The largest number has as many bytes as a leader may have in flight. */
+/** The smallest number of parts that are requested at once. */
 const minUnderWay = 8;
+/** The largest number, which has as many bytes as a leader may have in flight. */
 const maxUnderWay = 32;
 
 export class FetchedSnapshot {

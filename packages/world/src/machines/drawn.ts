@@ -5,9 +5,11 @@ import { newMultiProtocol, type MultiProtocol } from "../protocols/multi/multi.t
 import type { HostingParts } from "./hosting.ts";
 import { fullMachinesCast, machineCast } from "./machine-cast.ts";
 
-/** The probability of each kind, if nothing else was drawn or asked for that its clients would replace. */
+/** The probability of jobs, if nothing else was drawn or asked for that their clients would replace. */
 const jobsChance = 1 / 5;
+/** The probability of machines, on that condition. */
 const machinesChance = 1 / 8;
+/** The probability of a full store, on that condition. */
 const fullStoreChance = 1 / 12;
 const fullMachinesChance = 1 / 12;
 

@@ -15,8 +15,9 @@ import { TimedPeers } from "./timed-peers.ts";
 
 const name = "peers";
 const spareMachines = 3;
-/** After the last fault: how long peers may take to become the members, and how long they must then stay so. */
+/** How long peers may take to become the members after the last fault. */
 const progressSeconds = 120;
+/** How long they must then stay so. */
 const stableSeconds = 15;
 
 const situations = {

@@ -19,9 +19,11 @@ export interface Disturbance {
   readonly delays?: (machine: number) => number;
 }
 
-/** The times of real peers: for an answer, the shortest pause, and the pause of a peer that has nothing to do. */
+/** How long a real peer waits for an answer. */
 const answerTime = 2000 * ms;
+/** The shortest pause of a real peer. */
 const pauseTime = 100 * ms;
+/** The pause of a real peer that has nothing to do. */
 const restTime = 10_000 * ms;
 const meetingTime = 200 * ms;
 

@@ -1,8 +1,9 @@
 /** The time by which old files are removed. A clock that is far ahead for a moment would otherwise remove nearly all of them. */
 import { performance } from "node:perf_hooks";
 
-/** A step forward of more than `maxStepMs` counts only after it has lasted for `doubtMs`. */
+/** A larger step forward is doubted. */
 const maxStepMs = 3_600_000;
+/** A doubted step counts only after it has lasted this long. */
 const doubtMs = 6 * 3_600_000;
 
 export class CautiousClock {

@@ -50,19 +50,22 @@ export const defaultBufferBytes = 64 * 1024 * 1024;
 const defaultKeepHours = 168;
 const defaultSnapshotHours = 6;
 const hourMs = 3_600_000;
-/** A file of the log is written after this time, or as soon as it has this size. */
+/** A file of the log is written after this time. */
 const fileMs = 1000;
+/** It is written earlier if it has this size. */
 const fileBytes = 4 * 1024 * 1024;
 const pollMs = 200;
 /** Without a leader for this long, every node writes the log that it has: the others may be lost. */
 const leaderlessMs = 1500;
 /** After this time, a writer that knows of no restorable state reports as its lag how long it has been writing. */
 const startingMs = 5000;
-/** A snapshot is due when the log after the last one is this many times as large, and has this size. */
+/** A snapshot is due when the log after the last one is this many times as large. */
 const logFactor = 4;
+/** No snapshot is due before that log has this size. */
 const minLogBytes = 256 * 1024 * 1024;
-/** The time between two removals of old files, and after one has failed. */
+/** The time between two removals of old files. */
 const tidyMs = 60_000;
+/** The time until a failed removal is tried again. */
 const tidyAgainMs = 10_000;
 /** The time between two searches for missing files. Each lists the whole log since the last snapshot. */
 const checkMs = 600_000;
@@ -70,8 +73,9 @@ const checkMs = 600_000;
 const snapshotShare = 0.1;
 /** A copy that has failed is repeated after twice the time that it took. */
 const retryFactor = 3;
-/** A node that stops tries this long to complete the backup. It gives up earlier if the target fails, but not before the log has the time of its last write. */
+/** A node that stops tries this long to complete the backup. */
 const stopMs = 8000;
+/** It gives up after this long if the target fails: by then the log has the time of its last write. */
 const failingMs = 1500;
 /** Calls that a node has taken are usually applied within this time. */
 const lastCallsMs = 50;
