@@ -29,7 +29,7 @@ export type { ReplicatedStore, StoreCallOptions, WaitOptions } from "./key-value
 export { mayReadAgain, readRange, tellPages, type ReadPage } from "./key-value/whole-range.ts";
 export { isWhole, readWhole } from "./key-value/whole-reply.ts";
 export { describeLease, listLeases } from "./key-value/lease-reads.ts";
-export { recordOf, type RecordClient } from "./remote/records.ts";
+export { sectionOf, type SectionClient } from "./remote/sections.ts";
 export { Inspector } from "./inspection/inspector.ts";
 export { fromReadableJson, toReadableJson, type ReadableJson } from "./inspection/readable-json.ts";
 export { NameNotFound } from "./inspection/name-not-found.ts";

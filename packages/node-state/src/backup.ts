@@ -28,7 +28,7 @@ export function withoutSessions(
 }
 
 /**
- * The state of a backup for a protocol that runs no defined machines. The records are left out: they are about the old cluster, and these
+ * The state of a backup for a protocol that runs no defined machines. The sections are left out: they are about the old cluster, and these
  * protocols are restored only with a new authority, which has not signed the revoked keys.
  *
  * @throws SnapshotMismatch if the state of a machine would be lost; DecodeError

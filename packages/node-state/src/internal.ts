@@ -5,15 +5,21 @@ export { expiryEntryOf, firstEntryOf, timeEntryFor, writeTime, type TimeSource }
 export type { EarlierCodeOf } from "./migrations/earlier-code.ts";
 export { queues } from "./migrations/jobs/queues.ts";
 export { OverdueReads } from "./overdue-reads.ts";
-export { maxEpochs, type BackupPlace, type BackupRecord, type BackupReport } from "./records/backup-record.ts";
 export {
-  encodeRecordCommand,
-  encodeRecordQuery,
-  hasRecordCommand,
-  type RecordCall,
-  type RecordDefinition,
-} from "./records/definition.ts";
-export { peerNames, type AnnouncedMember, type OfCluster } from "./records/peer-names.ts";
-export { markAsOf, markOf, revisionTimes, type TimeMark } from "./records/revision-times.ts";
-export { maxRevokedKeys, readRevokedKeys, revokedKeys, type RevokedKey } from "./records/revoked-keys.ts";
+  backupSection,
+  maxEpochs,
+  type BackupPlace,
+  type BackupState,
+  type BackupReport,
+} from "./sections/backup-state.ts";
+export {
+  encodeSectionCommand,
+  encodeSectionQuery,
+  hasSectionCommand,
+  type SectionCall,
+  type Section,
+} from "./sections/calls.ts";
+export { peerNames, type AnnouncedMember, type OfCluster } from "./sections/peer-names.ts";
+export { markAsOf, markOf, revisionTimes, type TimeMark } from "./sections/revision-times.ts";
+export { maxRevokedKeys, readRevokedKeys, revokedKeys, type RevokedKey } from "./sections/revoked-keys.ts";
 export { StoreWithMachines, type MachinesHost } from "./store-with-machines.ts";

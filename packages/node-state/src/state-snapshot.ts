@@ -1,7 +1,7 @@
 /**
  * The snapshot of a cluster's state:
  *
- *     0xfffffffd u32 | 2 u32 | time integer | records bytes | journals | the store
+ *     0xfffffffd u32 | 2 u32 | time integer | sections bytes | journals | the store
  *     0xfffffffd u32 | 1 u32 | earlier machines | the store        before the conversion
  *     the store                                                    before the conversion, without machines
  */
@@ -9,7 +9,7 @@ import { Journals } from "@synod/executor/internal";
 import { PartsReader, partsOf } from "@synod/replica/internal";
 import { ByteWriter } from "@synod/wire";
 import { EarlierMachines } from "./migrations/earlier-machines.ts";
-import { Records } from "./records/records.ts";
+import { Sections } from "./sections/sections.ts";
 
 /** No snapshot of the store begins like this. */
 const mark = 0xfffffffd;
@@ -21,7 +21,7 @@ export type State = EarlierMachines | CurrentState;
 export interface CurrentState {
   /** The time in the log, in milliseconds since 1970. */
   nowMs: number;
-  readonly records: Records;
+  readonly sections: Sections;
   readonly journals: Journals;
 }
 
@@ -33,7 +33,7 @@ export function writeState(state: State, store: IterableIterator<Uint8Array>): I
   start.u32(isEarlier ? formatVersion.earlier : formatVersion.current);
   if (!isEarlier) {
     start.integer(state.nowMs);
-    start.bytes(state.records.bytes());
+    start.bytes(state.sections.bytes());
   }
   const machines = (isEarlier ? state : state.journals).snapshot()[Symbol.iterator]();
   function* parts(): Generator<Uint8Array, undefined> {
@@ -58,8 +58,8 @@ export function readState(parts: Iterable<Uint8Array>): {
   if (version === formatVersion.earlier) return { state: EarlierMachines.read(reader), store: reader.rest() };
   if (version !== formatVersion.current) throw reader.error("version", `at most ${formatVersion.current}`);
   const nowMs = reader.integer("time");
-  const records = Records.read(reader.bytes("records"));
-  return { state: { nowMs, records, journals: Journals.read(reader) }, store: reader.rest() };
+  const sections = Sections.read(reader.bytes("sections"));
+  return { state: { nowMs, sections, journals: Journals.read(reader) }, store: reader.rest() };
 }
 
 function* after(first: Uint8Array, rest: Iterable<Uint8Array>): Generator<Uint8Array, undefined> {

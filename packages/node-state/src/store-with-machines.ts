@@ -1,5 +1,5 @@
 /**
- * The state machine of a cluster: the store, the time in the log, the records, and the journals of the defined machines.
+ * The state machine of a cluster: the store, the time in the log, the sections, and the journals of the defined machines.
  *
  * Every state begins in the form of earlier releases, because their logs begin with the same empty state. The first command that those
  * releases do not know converts it. In a new cluster, that is the first command of all.
@@ -9,15 +9,16 @@ import { RefusalError, unnamedWrites } from "@synod/replica/internal";
 import type { DueCommand, DueHost, Recent, StateMachine, Touch } from "@synod/replica/internal";
 import { queryKind, storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
+import { dueMark } from "./due-mark.ts";
 import { DueTimes } from "./due-times.ts";
 import { timeKind, type TimeSource } from "./log-time.ts";
 import type { EarlierCodeOf } from "./migrations/earlier-code.ts";
 import { EarlierMachines } from "./migrations/earlier-machines.ts";
 import { convertKind, earlierKind } from "./migrations/kinds.ts";
-import { backupRecord, dueBackupReport, type BackupRecord, type BackupReport } from "./records/backup-record.ts";
-import { recordKind } from "./records/definition.ts";
-import { dueMark, revisionTimes, type TimeMark } from "./records/revision-times.ts";
-import { dueKeys, revokedKeys, type RevokedKey } from "./records/revoked-keys.ts";
+import { backupSection, type BackupState } from "./sections/backup-state.ts";
+import { sectionKind } from "./sections/calls.ts";
+import { revisionTimes, type TimeMark } from "./sections/revision-times.ts";
+import { revokedKeys, type RevokedKey } from "./sections/revoked-keys.ts";
 import { readState, writeState, type CurrentState, type State } from "./state-snapshot.ts";
 
 export interface MachinesHost extends TimeSource {
@@ -37,7 +38,7 @@ const otherKinds: ReadonlySet<number> = new Set([
   earlierKind.command,
   earlierKind.activate,
   convertKind,
-  recordKind.command,
+  sectionKind.command,
 ]);
 
 export class StoreWithMachines implements StateMachine {
@@ -47,10 +48,8 @@ export class StoreWithMachines implements StateMachine {
   readonly #times: DueTimes;
   #state: State = new EarlierMachines();
   migrations = 0;
-  /** The revoked keys that the node knows and the state lacks. They are not part of the state, and only decide what is proposed. */
-  unrecordedKeys: readonly RevokedKey[] = [];
-  /** From the node's writer of the backup. Like those keys, it only decides what is proposed. */
-  backupReport: BackupReport | undefined;
+  /** What the node wants to propose, such as revoked keys that the state lacks. Not part of the state. */
+  dueOfNode: ((host?: DueHost) => Iterable<DueCommand>) | undefined;
   /** The last time of a leader's clock in the log, and its slot. It dates the slots before, up to its revision. Not part of the state. */
   lastDate: TimeMark & { readonly slot: number } = { slot: 0, revision: 0, atMs: 0 };
 
@@ -82,15 +81,15 @@ export class StoreWithMachines implements StateMachine {
 
   /** The times of the store's revisions. */
   get marks(): readonly TimeMark[] {
-    return this.#state.records.of(revisionTimes).marks;
+    return this.#state.sections.of(revisionTimes).marks;
   }
 
   get revoked(): ReadonlyMap<string, RevokedKey> {
-    return this.#state.records.of(revokedKeys).byKey;
+    return this.#state.sections.of(revokedKeys).byKey;
   }
 
-  get backup(): BackupRecord {
-    return this.#state.records.of(backupRecord);
+  get backup(): BackupState {
+    return this.#state.sections.of(backupSection);
   }
 
   apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
@@ -99,9 +98,9 @@ export class StoreWithMachines implements StateMachine {
       case timeKind.time:
       case timeKind.timeIfDue:
         return this.#passTime(command, slot ?? 0);
-      case recordKind.command: {
-        const { record, input } = this.#converted().records.apply(command, reply, slot ?? 0);
-        return this.#date(record === revisionTimes.name ? (input as TimeMark) : undefined, slot);
+      case sectionKind.command: {
+        const { section, input } = this.#converted().sections.apply(command, reply, slot ?? 0);
+        return this.#date(section === revisionTimes.name ? (input as TimeMark) : undefined, slot);
       }
       case convertKind:
         return void this.#converted();
@@ -124,8 +123,8 @@ export class StoreWithMachines implements StateMachine {
 
   query(query: ByteReader, reply: ByteWriter, recent?: Recent): void {
     switch (query.source[query.offset]) {
-      case recordKind.query:
-        return this.#state.records.query(query, reply);
+      case sectionKind.query:
+        return this.#state.sections.query(query, reply);
       case earlierKind.query:
       case earlierKind.version:
         throw new RefusalError(earlierClient);
@@ -177,8 +176,7 @@ export class StoreWithMachines implements StateMachine {
     if (this.store.storeVersion < 2) return undefined;
     const hasTime = this.#host.lacksTime?.() !== true;
     if (hasTime) yield* this.#times.due(this.store.deadlines, this.nowMs);
-    yield* dueKeys(this.revoked, this.unrecordedKeys);
-    yield* dueBackupReport(this.backup, this.backupReport, host?.members ?? []);
+    yield* this.dueOfNode?.(host) ?? [];
     if (hasTime) yield* dueMark(this.marks, this.store.revisions, this.#host);
     return undefined;
   }

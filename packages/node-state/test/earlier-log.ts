@@ -57,7 +57,7 @@ export const time =
 
 export const job = { delayMs: 0, attempts: 2, backoffMs: 50, keepIdMs: 100, maxJobs: 9, maxBytes: 1000, data: "1" };
 
-/** @param hasBackup the record of the backup came after 80e01a96 */
+/** @param hasBackup the section of the backup came after 80e01a96 */
 export function* earlierLog(hasBackup: boolean): Generator<Write> {
   const builtIn = ["peers", "queues", "schedules", "revision-times", "revoked-keys", ...(hasBackup ? ["backup"] : [])];
   yield time(1);

@@ -4,7 +4,7 @@ import { readValue } from "@synod/values/internal";
 import { ByteReader, type ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
 import { convertKind } from "../src/migrations/kinds.ts";
-import { encodeRecordCommand, encodeRecordQuery } from "../src/records/definition.ts";
+import { encodeSectionCommand, encodeSectionQuery } from "../src/sections/calls.ts";
 import { StoreWithMachines } from "../src/store-with-machines.ts";
 import { activate, apply, call, checksumOfReplay, earlierLog, job, lots, time } from "./earlier-log.ts";
 
@@ -32,7 +32,7 @@ test.for([
   expect(checksumOfReplay(new StoreWithMachines(store(), withCode), hasBackup)).toBe(checksum);
 });
 
-test("the conversion needs no code, keeps the records, and is the same after a restart", () => {
+test("the conversion needs no code, keeps the sections, and is the same after a restart", () => {
   const machine = replayed();
   const restarted = restored([...machine.snapshot()]);
   const recordsOf = ({ marks, revoked, backup, nowMs }: StoreWithMachines) => ({ marks, revoked, backup, nowMs });
@@ -75,7 +75,7 @@ test("a snapshot that began before the conversion has the earlier state", () => 
   const before = bytesOf(machine);
   const parts = machine.snapshot();
   const input = { revision: 999, atMs: 999, compacted: 999 };
-  apply(machine, (command) => encodeRecordCommand(command, { record: "synod/revision-times", name: "mark", input }));
+  apply(machine, (command) => encodeSectionCommand(command, { section: "synod/revision-times", name: "mark", input }));
   expect(Buffer.concat([...parts])).toEqual(before);
 });
 
@@ -99,11 +99,11 @@ test("after the conversion, the calls of an earlier client are refused", () => {
   expect(bytesOf(machine)).toEqual(before);
 });
 
-test("a record answers before and after the conversion, and refuses unknown names", () => {
+test("a section answers before and after the conversion, and refuses unknown names", () => {
   const machine = replayed();
   const ask = (name: string): unknown => {
     const reader = { apply: (query: ByteReader, reply: ByteWriter) => machine.query(query, reply), snapshot: () => [] };
-    const write = (query: ByteWriter) => encodeRecordQuery(query, { record: "synod/peers", name, input: "one" });
+    const write = (query: ByteWriter) => encodeSectionQuery(query, { section: "synod/peers", name, input: "one" });
     return readValue(new ByteReader(apply(reader, write)));
   };
   const names = ask("names");
@@ -115,5 +115,5 @@ test("a record answers before and after the conversion, and refuses unknown name
   );
   apply(machine, convert);
   expect(ask("names")).toEqual(names);
-  expect(() => ask("constructor")).toThrow("constructor is not among the queries of the record synod/peers");
+  expect(() => ask("constructor")).toThrow("constructor is not among the queries of the section synod/peers");
 });

@@ -2,7 +2,7 @@ import { newStore, encodePut } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test } from "vitest";
 import { StoreWithMachines } from "../src/store-with-machines.ts";
-import { markAsOf, markOf, maxMarks, revisionTimes, type TimeMark } from "../src/records/revision-times.ts";
+import { markAsOf, markOf, maxMarks, revisionTimes, type TimeMark } from "../src/sections/revision-times.ts";
 
 class Leader {
   nowMs = 1000;

@@ -1,6 +1,6 @@
 import { ChangeRefused, Overloaded, type RemoteCluster } from "@synod/client";
 import type { MemberView } from "@synod/etcd";
-import { peerNames, type RecordCall } from "@synod/node-state/internal";
+import { peerNames, type SectionCall } from "@synod/node-state/internal";
 import { expect, test } from "vitest";
 import { AnnouncedMembers } from "../src/etcd/announced-members.ts";
 
@@ -18,7 +18,7 @@ function membersWith(
 ): AnnouncedMembers {
   const state = peerNames.initial();
   const calls = { ...peerNames.commands, ...peerNames.queries };
-  const call = async ({ name, input }: RecordCall) =>
+  const call = async ({ name, input }: SectionCall) =>
     (Reflect.get(failingCalls, name) ?? Reflect.get(calls, name).bind(undefined, state))(input);
   const cluster = { machineClient: () => ({ command: call, query: call }), add, remove } as unknown as RemoteCluster;
   const first = nodes.map((id) => ({ id, nodes: [id], peerUrls: urlsOf(id), needsPromotion: id === 3 }));

@@ -32,11 +32,11 @@ function recordsWith(...values: readonly number[]) {
   return tail.read(2, 0);
 }
 
-const recordOf = (epochs: Record<string, number>) => ({
+const stateOf = (epochs: Record<string, number>) => ({
   place: undefined,
   epochs: Object.entries(epochs).map(([id, firstSlot]) => ({ id, firstSlot })),
 });
-const { last: mark = expect.unreachable() } = marksOf(recordsWith(1, 2, 3) ?? expect.unreachable(), recordOf({ a: 1 }));
+const { last: mark = expect.unreachable() } = marksOf(recordsWith(1, 2, 3) ?? expect.unreachable(), stateOf({ a: 1 }));
 const manyLater = Object.fromEntries(Array.from({ length: maxEpochs }, (_, at) => [`later ${at}`, at + 4]));
 
 test.each([
@@ -48,7 +48,7 @@ test.each([
   ["is a copy that has begun an epoch", "foreign", 9, { a: 1, b: 3 }, []],
   ["has begun from empty folders", "foreign", 9, {}, []],
 ] as const)("for a node that %s, the backup is %s", (_, standing, slot, epochs, values) => {
-  expect(standingOf(mark, { slot, record: recordOf(epochs), records: recordsWith(...values) })).toBe(standing);
+  expect(standingOf(mark, { slot, backupState: stateOf(epochs), records: recordsWith(...values) })).toBe(standing);
 });
 
 test("slots that are applied late get the next time in the log, and others keep their own", () => {

@@ -1,5 +1,5 @@
 /** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
-import { encodeRecordCommand, revisionTimes, writeTime } from "@synod/node-state/internal";
+import { encodeSectionCommand, revisionTimes, writeTime } from "@synod/node-state/internal";
 import { addressOf, encodeMembership, leaderAccess, majority, membershipOf, unchanged } from "@synod/protocol/internal";
 import { layout, type Entry } from "@synod/protocol/multi";
 import { encodeCheck, encodeDue } from "@synod/replica/internal";
@@ -112,7 +112,7 @@ test("a state that differs from the recorded digests is reported, unless a gap e
 test("the time of a recovered state counts the time in the log", async () => {
   const value = encodeDue(addressOf("learner", 1), [
     (command) =>
-      encodeRecordCommand(command, { record: revisionTimes.name, name: "mark", input: { revision: 1, atMs: 5 } }),
+      encodeSectionCommand(command, { section: revisionTimes.name, name: "mark", input: { revision: 1, atMs: 5 } }),
     (command) => writeTime(command, { wallClock: () => 1_234_567 }),
   ]);
   const { findings } = await plan(await nodeWith(1, [{ kind: "Accept", slot: 1, ballot: 1, commitPoint: 0, value }]));

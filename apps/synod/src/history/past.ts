@@ -1,7 +1,7 @@
 /** Reads the past of a running cluster: the changes that it still has, and the times of its revisions. */
 import { CommandRefused } from "@synod/calls/internal";
 import type { KeyValueClient, RemoteCluster } from "@synod/client";
-import { recordOf } from "@synod/client/internal";
+import { sectionOf } from "@synod/client/internal";
 import { revisionTimes, type TimeMark } from "@synod/node-state/internal";
 import type { KeyRange, RevisionChanges } from "@synod/store";
 
@@ -11,7 +11,7 @@ export const patiently = { deadlineMs: 20_000 } as const;
 /** The times of revisions, or the reason why the cluster records none. */
 export async function marksOf(cluster: Pick<RemoteCluster, "machineClient">): Promise<readonly TimeMark[] | string> {
   try {
-    return await recordOf(cluster, revisionTimes).marks(undefined);
+    return await sectionOf(cluster, revisionTimes).marks(undefined);
   } catch (failure) {
     if (!(failure instanceof CommandRefused)) throw failure;
     return "the cluster records no times: they need the protocol multi or cheap";

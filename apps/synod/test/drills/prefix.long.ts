@@ -1,4 +1,4 @@
-import { recordOf } from "@synod/client/internal";
+import { sectionOf } from "@synod/client/internal";
 import { revisionTimes } from "@synod/node-state/internal";
 import { expect, test, vi } from "vitest";
 import { runHere } from "../run-here.ts";
@@ -30,7 +30,7 @@ test(
 
     // Writes from before the cluster's first recorded time have none.
     await vi.waitUntil(
-      async () => (await recordOf(load.cluster, revisionTimes).marks(undefined, patient)).length,
+      async () => (await sectionOf(load.cluster, revisionTimes).marks(undefined, patient)).length,
       patiently,
     );
     // More keys than fit into one transaction.

@@ -8,9 +8,9 @@ import { Journals } from "@synod/executor/internal";
 import { isExhaustion, MachineError, partsOf, RefusalError, utf8Text, type PartsReader } from "@synod/replica/internal";
 import { readValue } from "@synod/values/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
-import { backupRecord } from "../records/backup-record.ts";
-import { recordDefinitions, Records } from "../records/records.ts";
-import { revisionTimes, type TimeMark } from "../records/revision-times.ts";
+import { backupSection } from "../sections/backup-state.ts";
+import { allSections, Sections } from "../sections/sections.ts";
+import { revisionTimes, type TimeMark } from "../sections/revision-times.ts";
 import { Change } from "./change.ts";
 import type { EarlierCode, EarlierCodeOf } from "./earlier-code.ts";
 import { EarlierTime } from "./earlier-time.ts";
@@ -18,15 +18,15 @@ import { queues } from "./jobs/queues.ts";
 import { schedules } from "./jobs/schedules.ts";
 import { MachineState, RunningMachine } from "./running-machine.ts";
 
-/** The records were machines. The slot was part of the input of a report. */
+/** The sections were machines. The slot was part of the input of a report. */
 const builtIn: readonly EarlierCode[] = [
   queues,
   schedules,
-  ...recordDefinitions.filter((each) => each !== backupRecord).map((each) => ({ ...each, version: 1 })),
+  ...allSections.filter((each) => each !== backupSection).map((each) => ({ ...each, version: 1 })),
   {
-    ...backupRecord,
+    ...backupSection,
     version: 1,
-    commands: { report: (state: never, input: never) => backupRecord.commands.report(state, input, input) },
+    commands: { report: (state: never, input: never) => backupSection.commands.report(state, input, input) },
   },
 ];
 
@@ -45,8 +45,8 @@ export class EarlierMachines {
   }
 
   /** Only for reading. */
-  get records(): Records {
-    return new Records((name) => this.#states.get(name)?.state);
+  get sections(): Sections {
+    return new Sections((name) => this.#states.get(name)?.state);
   }
 
   /** Returns the mark, if the command has made one. */
@@ -59,7 +59,7 @@ export class EarlierMachines {
     const running = this.#running(machine, state);
     const sent = readValue(command);
     command.end("input");
-    const input = machine === backupRecord.name ? { ...Object(sent), slot } : sent;
+    const input = machine === backupSection.name ? { ...Object(sent), slot } : sent;
     return running.command(name, input, reply) && machine === revisionTimes.name ? (input as TimeMark) : undefined;
   }
 
@@ -96,7 +96,7 @@ export class EarlierMachines {
   }
 
   /** The same state in today's form. It shares nothing with this one, of which a snapshot may still be written. */
-  convert(): { nowMs: number; readonly records: Records; readonly journals: Journals } {
+  convert(): { nowMs: number; readonly sections: Sections; readonly journals: Journals } {
     const journals = new Journals();
     for (const [name, { version, state, lastTimer, timers }] of this.#kept) {
       const byId = new Map(
@@ -104,7 +104,7 @@ export class EarlierMachines {
       );
       journals.adopt(name, version, [state, { last: lastTimer, byId }], this.nowMs);
     }
-    return { nowMs: this.nowMs, records: Records.read(this.records.bytes()), journals };
+    return { nowMs: this.nowMs, sections: Sections.read(this.sections.bytes()), journals };
   }
 
   snapshot(): IterableIterator<Uint8Array> {
@@ -139,7 +139,7 @@ export class EarlierMachines {
     return [...this.#states].filter(([name, { state }]) => {
       if (name === queues.name) return (state as ReturnType<typeof queues.initial>).jobs > 0;
       if (name === schedules.name) return (state as ReturnType<typeof schedules.initial>).size > 0;
-      return recordDefinitions.every((record) => record.name !== name);
+      return allSections.every((section) => section.name !== name);
     });
   }
 

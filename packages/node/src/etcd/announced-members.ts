@@ -1,6 +1,6 @@
 /** etcd's membership for peers. This announces and withdraws members in the log; their peers add and remove the nodes. */
 import type { ClusterStatus, RemoteCluster } from "@synod/client";
-import { recordOf, type RecordClient } from "@synod/client/internal";
+import { sectionOf, type SectionClient } from "@synod/client/internal";
 import { membersOf } from "@synod/client/internal/prompt";
 import type { Membership, MemberView, SeenMember } from "@synod/etcd";
 import { etcdError } from "@synod/etcd/internal";
@@ -15,7 +15,7 @@ const changing = { deadlineMs: 7000 };
 
 export class AnnouncedMembers implements Membership {
   readonly #cluster: RemoteCluster;
-  readonly #log: RecordClient<typeof peerNames>;
+  readonly #log: SectionClient<typeof peerNames>;
   readonly #ofCluster: OfCluster;
   readonly #ownId: number;
   readonly #status: (isFresh?: boolean) => Promise<ClusterStatus>;
@@ -34,7 +34,7 @@ export class AnnouncedMembers implements Membership {
     maxLearners = 1,
   ) {
     this.#cluster = cluster;
-    this.#log = recordOf(cluster, peerNames);
+    this.#log = sectionOf(cluster, peerNames);
     this.#ofCluster = { cluster: name, first };
     this.#ownId = id;
     this.#status = status;

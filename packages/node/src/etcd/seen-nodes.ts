@@ -1,7 +1,7 @@
 /** Lists the nodes of a cluster for clients of etcd. Each node reports the address at which it serves these clients. */
 import type { QueryOptions } from "@synod/calls/internal";
 import type { ClusterStatus, RemoteCluster } from "@synod/client";
-import { clusterStatusOf, witnessesOf, recordOf } from "@synod/client/internal";
+import { clusterStatusOf, witnessesOf, sectionOf } from "@synod/client/internal";
 import { expectedMembers } from "@synod/client/internal/prompt";
 import type { SeenMember } from "@synod/etcd";
 import { peerNames } from "@synod/node-state/internal";
@@ -154,7 +154,7 @@ export function peerNamesIn(
   let names = new Map(first);
   return async (nodes) => {
     if (nodes.every((node) => names.has(node))) return names;
-    const later = await recently((options) => recordOf(cluster, peerNames).names(clusterName, options));
+    const later = await recently((options) => sectionOf(cluster, peerNames).names(clusterName, options));
     return (names = new Map([...first, ...(later ?? names)]));
   };
 }

@@ -1,6 +1,6 @@
 /** Decides which messages a client may send to a node. */
 import { hasRemoval } from "@synod/machines/internal";
-import { hasLeaderCommand, hasRecordCommand } from "@synod/node-state/internal";
+import { hasLeaderCommand, hasSectionCommand } from "@synod/node-state/internal";
 import { isCommand } from "@synod/protocol/internal";
 import { isOfClient, isRead } from "@synod/replica/internal";
 import { needsAdministration, storeMachine } from "@synod/store/internal";
@@ -42,7 +42,7 @@ export function maySend(may: Permission, message: ClientMessage, machine: string
   if (isStore && message.command instanceof Uint8Array && hasLeaderCommand(message.command)) return false;
   if (may === "administer") return true;
   const { command } = message;
-  const isReserved = command instanceof Uint8Array && (hasRecordCommand(command) || hasRemoval(command));
+  const isReserved = command instanceof Uint8Array && (hasSectionCommand(command) || hasRemoval(command));
   const administers = isStore && (isReserved || needsAdministration(message));
   return !administers && permissions.indexOf(may) >= permissions.indexOf(needed);
 }

@@ -4,7 +4,7 @@
  * from its last reading, and from members that call it.
  */
 import type { RemoteCluster } from "@synod/client";
-import { recordOf } from "@synod/client/internal";
+import { sectionOf } from "@synod/client/internal";
 import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/node-state/internal";
 import { maxAcceptors, type Founder } from "@synod/protocol/internal";
 import { readPlace, showPlace, type Place } from "@synod/transports/internal/network";
@@ -93,7 +93,7 @@ export class Announcements {
     { founders, node, name }: { readonly founders: readonly Founder[]; readonly node: number; readonly name: string },
     signal: AbortSignal,
   ): Promise<readonly AnnouncedMember[]> {
-    const client = recordOf(cluster, peerNames);
+    const client = sectionOf(cluster, peerNames);
     const ofCluster = this.ofCluster(founders);
     const members = await client.announced(ofCluster, { signal, deadlineMs });
     const memberAddresses = members.flatMap((member) => addressOf(member) ?? []);

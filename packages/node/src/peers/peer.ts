@@ -1,7 +1,7 @@
 /** Runs a peer: asks the other peers, lets `PeerRole` decide, and carries out its step, round after round. */
 import type { NoticeEvent } from "@synod/actors/internal";
 import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
-import { recordOf } from "@synod/client/internal";
+import { sectionOf } from "@synod/client/internal";
 import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly } from "@synod/machines/internal";
 import { peerNames, type AnnouncedMember } from "@synod/node-state/internal";
@@ -422,7 +422,7 @@ export class Peer implements AsyncDisposable {
     if (this.#claimed?.cluster === claim.cluster && this.#claimed.node > view.highest) return this.#claimed;
     const { signal } = this.#stopping;
     const claimed = await withCluster(founders, places, this.#keys.keys, async (cluster) => {
-      const client = recordOf(cluster, peerNames);
+      const client = sectionOf(cluster, peerNames);
       const announcements = this.#announcements;
       if (announcements === undefined) return { node: await client.claim(claim, { signal }), id: undefined };
       const { peerUrls } = announcements.settings;
@@ -435,7 +435,7 @@ export class Peer implements AsyncDisposable {
   #names(places: readonly Place[], founders: readonly Founder[]): Promise<ReadonlyMap<number, string> | undefined> {
     const { signal } = this.#stopping;
     return withCluster(founders, places, this.#keys.keys, (cluster) =>
-      recordOf(cluster, peerNames).names(clusterOf(founders), { signal }),
+      sectionOf(cluster, peerNames).names(clusterOf(founders), { signal }),
     ).catch(() => undefined);
   }
 

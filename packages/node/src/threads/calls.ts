@@ -9,7 +9,7 @@
  */
 import type { NoticeEvent, RoleRecovery, ThreadReport } from "@synod/actors";
 import type { Facts, ThreadSettings, WorkerControl, WorkerMessage, WorkerSettings } from "@synod/actors/internal";
-import type { BackupRecord, BackupReport, RevokedKey } from "@synod/node-state/internal";
+import type { BackupState, BackupReport, RevokedKey } from "@synod/node-state/internal";
 import type { NodeRole, RoleStatus } from "@synod/protocol";
 import type { LogRecords } from "@synod/replica/internal";
 import type { PathEnd } from "@synod/transports/message-port";
@@ -77,8 +77,8 @@ export interface TailReport {
   readonly snapshotBytes: number;
   /** The replicas have differed, or a machine has migrated, up to this slot. So the log before it may not give their state. */
   readonly settledSlot?: number;
-  /** Undefined if the state has no record of the backup. */
-  readonly record?: BackupRecord | undefined;
+  /** Undefined if the state knows nothing about a backup. */
+  readonly backupState?: BackupState | undefined;
   readonly records: LogRecords | undefined;
 }
 

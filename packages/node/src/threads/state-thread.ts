@@ -1,7 +1,7 @@
 /** The script of a node's state thread: the learner with its replica, and the server for clients of etcd. */
 import { callsToParent, loadProtocol, MemberFacts, NodeStarts, obeyParent, RunningRoles } from "@synod/actors/internal";
 import { AppliedValues } from "@synod/driver/internal";
-import type { RevokedKey } from "@synod/node-state/internal";
+import type { BackupReport, RevokedKey, StoreWithMachines } from "@synod/node-state/internal";
 import { LogTail } from "@synod/replica/internal";
 import { StorageError } from "@synod/storage";
 import { migrate } from "@synod/store/internal";
@@ -9,6 +9,8 @@ import { endpointOfNode } from "@synod/transports/internal/network";
 import { MessagePortTransport } from "@synod/transports/message-port";
 import Comlink from "comlink";
 import { workerData } from "node:worker_threads";
+import { dueBackupReport } from "../backup/continuous/due-report.ts";
+import { dueKeys } from "../certificates/due-keys.ts";
 import { Agreement } from "../network/agreement.ts";
 import type { ConsensusCalls, StateControl, StateSettings } from "./calls.ts";
 import { LocalNode } from "./local-node.ts";
@@ -32,6 +34,9 @@ const tail = network.backup && new LogTail(network.backup.tailBytes);
 const replica = new LocalReplica((query) => facts.store?.seesOverdue(query) === true);
 /** The keys that the consensus thread refuses. */
 const revoked = new Map<string, RevokedKey>();
+/** Those of them that the replicated state lacks. */
+let missingKeys: readonly RevokedKey[] = [];
+let backupReport: BackupReport | undefined;
 let migrated: Promise<void> | undefined;
 let server: Closable | undefined;
 
@@ -75,14 +80,23 @@ async function migrateStore(): Promise<void> {
   unfollow();
 }
 
+/** A learner that starts again has a new store. */
+function proposeIn(store: StoreWithMachines): void {
+  store.dueOfNode ??= (host) => [
+    ...dueKeys(store.revoked, missingKeys),
+    ...dueBackupReport(store.backup, backupReport, host?.members ?? []),
+  ];
+}
+
 /** The replicated state has a copy of the revoked keys, so that backups have them. Returns those that only this copy has. */
 function reconcileRevoked(fresh: readonly RevokedKey[]): readonly RevokedKey[] {
   for (const each of fresh) revoked.set(each.key, each);
   const { store } = facts;
   if (store === undefined) return [];
-  const recorded = store.revoked;
-  store.unrecordedKeys = [...revoked.values()].filter(({ key }) => !recorded.has(key));
-  return [...recorded.values()].filter(({ key }) => !revoked.has(key));
+  const replicated = store.revoked;
+  missingKeys = [...revoked.values()].filter(({ key }) => !replicated.has(key));
+  proposeIn(store);
+  return [...replicated.values()].filter(({ key }) => !revoked.has(key));
 }
 
 obeyParent<StateControl>({
@@ -106,7 +120,8 @@ obeyParent<StateControl>({
   },
   tail(after, minBytes, report) {
     const { store, revision } = facts;
-    if (store !== undefined) store.backupReport = report;
+    backupReport = report;
+    if (store !== undefined) proposeIn(store);
     const { delivered = 0, snapshotSlot = 0, snapshotBytes = 0, settledSlot = 0 } = thread.statusOf("learner");
     const status = {
       slot: Number(delivered),
@@ -116,7 +131,7 @@ obeyParent<StateControl>({
     };
     const records = tail?.read(after, minBytes);
     const moved = records === undefined ? [] : [records.bytes.buffer as ArrayBuffer];
-    return Comlink.transfer({ ...status, revision, record: store?.backup, records }, moved);
+    return Comlink.transfer({ ...status, revision, backupState: store?.backup, records }, moved);
   },
   async serveEtcd(port) {
     const { service } = await import("../etcd/node-server.ts");

@@ -1,5 +1,5 @@
 import { encodeCommand, encodeRemoval } from "@synod/machines/internal";
-import { encodeRecordCommand, peerNames, revisionTimes, revokedKeys, writeTime } from "@synod/node-state/internal";
+import { encodeSectionCommand, peerNames, revisionTimes, revokedKeys, writeTime } from "@synod/node-state/internal";
 import { addressOf } from "@synod/protocol";
 import { encodeCheck, encodeRead, QueryWriter, RequestWriter } from "@synod/replica/internal";
 import { encodePut, encodeAccounts, encodeSetQuota, encodeStatus, storeMachine } from "@synod/store/internal";
@@ -34,8 +34,8 @@ function queryOf(write: Write): Uint8Array {
 const inLog = (write: Write): ClientMessage => ({ kind: "Request", command: encodeRead(sender, queryOf(write)) });
 const commandFor = (machine: string): ClientMessage =>
   requestOf((command) => encodeCommand(command, { machine, version: 1, name: "add", input: [] }));
-const recordCommand = (record: string): ClientMessage =>
-  requestOf((command) => encodeRecordCommand(command, { record, name: "add", input: [] }));
+const sectionCommand = (section: string): ClientMessage =>
+  requestOf((command) => encodeSectionCommand(command, { section, name: "add", input: [] }));
 const check = encodeCheck({ step: "compare", node: 1, slot: 0, digest: 0 });
 
 test.each<[what: string, allowed: string, message: ClientMessage]>([
@@ -54,9 +54,9 @@ test.each<[what: string, allowed: string, message: ClientMessage]>([
   ["the removal of a machine", "administer", requestOf((command) => encodeRemoval(command, "counter"))],
   ["a read of the accounts", "administer", { kind: "Read", query: queryOf(accounts) }],
   ["a read of the accounts through the log", "administer", inLog(accounts)],
-  ["a command for the revoked keys", "administer", recordCommand(revokedKeys.name)],
-  ["a command for the names of peers", "administer", recordCommand(peerNames.name)],
-  ["a command for the times of revisions", "administer", recordCommand(revisionTimes.name)],
+  ["a command for the revoked keys", "administer", sectionCommand(revokedKeys.name)],
+  ["a command for the names of peers", "administer", sectionCommand(peerNames.name)],
+  ["a command for the times of revisions", "administer", sectionCommand(revisionTimes.name)],
   ["the time of the log", "nobody", requestOf((command) => writeTime(command, { wallClock: () => 1 }))],
   ["a comparison of replicas", "nobody", { kind: "Request", command: check }],
   ["a message of a role", "nobody", { kind: "Accept" }],

@@ -1,5 +1,5 @@
 /** Appends to the log of the backup, while one node writes it. Other nodes may do so at the same time, and so may a copy of the cluster. */
-import type { BackupPlace, BackupRecord } from "@synod/node-state/internal";
+import type { BackupPlace, BackupState } from "@synod/node-state/internal";
 import type { LogRecords } from "@synod/replica/internal";
 import { randomBytes } from "node:crypto";
 import { posix } from "node:path";
@@ -21,7 +21,7 @@ export class LogWriter {
   readonly #backup: OwnBackup;
   readonly #epoch: string;
   readonly #warn: (what: string) => void;
-  /** What the cluster should record. */
+  /** What the replicated state should say. */
   place: BackupPlace | undefined;
   /** What the last look at the end of the backup has shown; undefined if it has failed. */
   standing: Standing | undefined;
@@ -58,27 +58,27 @@ export class LogWriter {
   }
 
   /** Finds the end of the backup, and whether the node can continue there. */
-  async findEnd(record: BackupRecord | undefined, leads: boolean): Promise<void> {
+  async findEnd(backupState: BackupState | undefined, leads: boolean): Promise<void> {
     const { archive } = this;
     this.standing = undefined;
     this.#seenAtMs = undefined;
     const head = await findHead(archive);
     if (head === undefined) this.place ??= this.#backup.placeOf(archive, 0);
     // The cluster may not have recorded this writer's first file yet.
-    this.#backup.requireUsable(archive, head, this.#head === undefined ? record?.place : this.place);
+    this.#backup.requireUsable(archive, head, this.#head === undefined ? backupState?.place : this.place);
     const isKnown = head === undefined || head.newest.name === this.newest?.name;
     const standing = isKnown ? "own" : await this.#standingOf(head);
     this.#aheadSinceMs = standing === "ahead" ? (this.#aheadSinceMs ?? Date.now()) : undefined;
     // A replica that has applied the epoch of its leader has all that earlier leaders can have written.
-    const hasCaughtUp = leads && (record === undefined || record.epochs.at(-1)?.id === this.#epoch);
+    const hasCaughtUp = leads && (backupState === undefined || backupState.epochs.at(-1)?.id === this.#epoch);
     const isOvertaken = hasCaughtUp && Date.now() >= (this.#aheadSinceMs ?? Infinity) + catchingUpMs;
-    if (standing === "own") await this.#continueAt(head, record, leads);
-    else if (standing === "foreign" || isOvertaken) this.#branch(leads && record !== undefined);
+    if (standing === "own") await this.#continueAt(head, backupState, leads);
+    else if (standing === "foreign" || isOvertaken) this.#branch(leads && backupState !== undefined);
     this.standing = isOvertaken ? "foreign" : standing;
   }
 
   /** Resolves with false if the head has changed meanwhile. Then `findEnd` must follow. */
-  async append({ first, last, bytes }: LogRecords, { record }: TailReport): Promise<boolean> {
+  async append({ first, last, bytes }: LogRecords, { backupState }: TailReport): Promise<boolean> {
     const archive = this.archive;
     const head = this.#head;
     const previous = head?.newest.last.slot === first - 1 ? head.newest : undefined;
@@ -98,7 +98,7 @@ export class LogWriter {
       return false;
     }
     const plainThrough = archive.encrypts ? (head?.plainThrough ?? 0) : undefined;
-    const { last: mark = { slot: last.slot }, request } = marksOf({ first, bytes }, record);
+    const { last: mark = { slot: last.slot }, request } = marksOf({ first, bytes }, backupState);
     // Clients may have written in a gap.
     const before = previous === undefined ? undefined : head?.request;
     const next = { newest, filesInFolder: count + 1, last: mark, request: request ?? before ?? mark, plainThrough };
@@ -131,10 +131,10 @@ export class LogWriter {
     this.place = branch;
   }
 
-  async #continueAt(head: Head | undefined, record: BackupRecord | undefined, leads: boolean): Promise<void> {
+  async #continueAt(head: Head | undefined, backupState: BackupState | undefined, leads: boolean): Promise<void> {
     const { archive } = this;
     const slot = head?.newest.last.slot ?? 0;
-    const recorded = this.#backup.ownOf(record?.place)?.head ?? 0;
+    const recorded = this.#backup.ownOf(backupState?.place)?.head ?? 0;
     if (slot < recorded)
       this.#warn(
         `finds that ${archive.show()} has gone back from slot ${recorded} to ${slot}, and writes the rest again`,
@@ -161,7 +161,7 @@ export class LogWriter {
     if ((nameIn(found.head) ?? head.newest.name) === head.newest.name) await writeHead(this.archive, head, found);
   }
 
-  /** A record fills a slot, so only requests of clients make the next one due. */
+  /** A report fills a slot, so only requests of clients make the next one due. */
   #recordWhenDue(): void {
     const recorded = this.place?.archive === this.archive.name ? this.place.head : 0;
     const isDue = (this.#head?.request.slot ?? 0) > recorded && Math.abs(Date.now() - this.#recordedAtMs) >= headMs;

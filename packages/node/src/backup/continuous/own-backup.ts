@@ -1,5 +1,5 @@
-/** Finds the cluster's backup in the target, and compares that backup with the cluster's record of it. */
-import type { BackupPlace, BackupRecord } from "@synod/node-state/internal";
+/** Finds the cluster's backup in the target, and compares that backup with what the cluster knows about it. */
+import type { BackupPlace, BackupState } from "@synod/node-state/internal";
 import type { TailReport } from "../../threads/calls.ts";
 import type { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
@@ -35,11 +35,11 @@ export class OwnBackup {
     this.#options = options;
   }
 
-  archiveOf(record: BackupRecord | undefined): Archive {
-    return this.#options.open(this.ownOf(record?.place)?.archive ?? this.#options.name());
+  archiveOf(backupState: BackupState | undefined): Archive {
+    return this.#options.open(this.ownOf(backupState?.place)?.archive ?? this.#options.name());
   }
 
-  /** A restored cluster has the record of the old one, which is not about its own backup. */
+  /** A restored cluster has the backup state of the old one, which is not about its own backup. */
   ownOf(place: BackupPlace | undefined): BackupPlace | undefined {
     const name = this.#options.name();
     return place?.archive === name || place?.archive.startsWith(`${name}-`) === true ? place : undefined;
@@ -75,12 +75,12 @@ export class OwnBackup {
   }
 
   /** For a node that does not write. Rejects if it could not continue the backup as the leader. */
-  async check(record: BackupRecord | undefined): Promise<void> {
-    const archive = this.archiveOf(record);
+  async check(backupState: BackupState | undefined): Promise<void> {
+    const archive = this.archiveOf(backupState);
     const head = await findHead(archive);
-    this.requireUsable(archive, head, record?.place);
+    this.requireUsable(archive, head, backupState?.place);
     const slot = head?.last.slot ?? 0;
-    const recorded = this.ownOf(record?.place);
+    const recorded = this.ownOf(backupState?.place);
     if (recorded === undefined || slot >= recorded.head) return;
     const what = `${archive.show()} ends at slot ${slot}, but the backup has reached ${recorded.head}`;
     throw new BackupError(`${what}: ${this.#remedyFor(recorded)}`);
@@ -88,7 +88,7 @@ export class OwnBackup {
 
   /** Undefined if the target has no write that the node lacks. Rejects if the target fails. */
   async disagreement(): Promise<Disagreement | undefined> {
-    const archive = this.archiveOf((await this.#options.tail(Infinity))?.record);
+    const archive = this.archiveOf((await this.#options.tail(Infinity))?.backupState);
     const [head, all] = await Promise.all([findHead(archive), this.#options.list()]);
     const remedy = `stop all nodes and run \`synod backup restore\`, or to go on without these writes, ${anotherTarget}`;
     const newer = await this.#newerGeneration(archive, head === undefined, all);

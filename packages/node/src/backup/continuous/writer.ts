@@ -3,7 +3,7 @@
  * and the snapshots have a loop each, so the log stays current while a large snapshot is copied. The roles never wait for either.
  */
 import type { NoticeEvent } from "@synod/actors";
-import type { BackupRecord, BackupReport } from "@synod/node-state/internal";
+import type { BackupState, BackupReport } from "@synod/node-state/internal";
 import type { LogRecords } from "@synod/replica/internal";
 import { errorMessage, openNewestSnapshot } from "@synod/storage/internal";
 import { once } from "node:events";
@@ -237,15 +237,15 @@ export class BackupWriter {
     const after = position?.log.isCurrent === true ? (position.log.newest?.last.slot ?? 0) : undefined;
     const report = await this.#tail(after ?? Infinity, isDue ? 0 : minBytes);
     if (report === undefined) return false;
-    const { records, record } = report;
+    const { records, backupState } = report;
     const epoch = this.#epochIfWriting(report, nowMs, isLast);
     if (epoch === undefined) {
-      if (report.slot > 0) await this.#checkWhenDue(record);
+      if (report.slot > 0) await this.#checkWhenDue(backupState);
       return false;
     }
-    const archive = this.#backup.archiveOf(record);
-    if (position?.archive.name !== archive.name) return this.#findEnd(this.#begin(archive, epoch), record);
-    if (after === undefined) return this.#findEnd(position, record);
+    const archive = this.#backup.archiveOf(backupState);
+    if (position?.archive.name !== archive.name) return this.#findEnd(this.#begin(archive, epoch), backupState);
+    if (after === undefined) return this.#findEnd(position, backupState);
     if (records !== undefined) {
       // A node whose log begins later would need a snapshot, and only the leader writes those.
       if (records.first > after + 1 && !this.#leads) {
@@ -282,12 +282,12 @@ export class BackupWriter {
   }
 
   /** Otherwise a share that is not mounted would be noticed only after an election. */
-  async #checkWhenDue(record: BackupRecord | undefined): Promise<void> {
-    const place = this.#backup.ownOf(record?.place);
+  async #checkWhenDue(backupState: BackupState | undefined): Promise<void> {
+    const place = this.#backup.ownOf(backupState?.place);
     if (place === undefined || place.head === 0) return;
     if (Math.abs(Date.now() - this.#checked.atMs) < headMs && place.archive === this.#checked.archive) return;
     this.#checked = { atMs: Date.now(), archive: place.archive };
-    await this.#attempt("back up if it becomes the leader", () => this.#backup.check(record));
+    await this.#attempt("back up if it becomes the leader", () => this.#backup.check(backupState));
   }
 
   #begin(archive: Archive, epoch: string): Position {
@@ -299,10 +299,10 @@ export class BackupWriter {
   }
 
   /** Returns whether the node can continue there. */
-  async #findEnd(position: Position, record: BackupRecord | undefined): Promise<boolean> {
+  async #findEnd(position: Position, backupState: BackupState | undefined): Promise<boolean> {
     const { archive, log } = position;
     const known = log.newest?.name;
-    await log.findEnd(record, this.#leads);
+    await log.findEnd(backupState, this.#leads);
     if (!log.isCurrent || (log.newest?.name === known && position.loggedAtMs > 0)) return log.isCurrent;
     position.snapshot = await archive.newestSnapshot();
     position.restorableAtMs ??= (isRestorable(position) ? log.newest?.last : position.snapshot)?.atMs;

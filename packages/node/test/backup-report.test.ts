@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
-import { dueBackupReport, type BackupPlace } from "../src/records/backup-record.ts";
+import type { BackupPlace } from "@synod/node-state/internal";
+import { dueBackupReport } from "../src/backup/continuous/due-report.ts";
 
 const place: BackupPlace = { target: "/old", archive: "cluster", isEncrypted: false, head: 7 };
-const record = { place, epochs: [{ id: "a", firstSlot: 1 }] };
+const backupState = { place, epochs: [{ id: "a", firstSlot: 1 }] };
 const old = { backup: "/old" };
 const next = { backup: "/new" };
 const down = { backup: "/old", isDown: true };
@@ -14,11 +15,11 @@ test.each([
   ["a new backup in the target of one node", false, { target: "/new", head: 0 }, [next, old, old]],
   ["a new backup in the target of all that run", true, { target: "/new", head: 0 }, [next, next, down]],
   ["a branch", true, { archive: "cluster-0123abcd", head: 0 }, [old]],
-])("a report of %s changes the record: %s", (_, isDue, changes, members) => {
-  const due = dueBackupReport(record, { epoch: "a", place: { ...place, ...changes } }, members);
+])("a report of %s changes the state: %s", (_, isDue, changes, members) => {
+  const due = dueBackupReport(backupState, { epoch: "a", place: { ...place, ...changes } }, members);
   expect(due).toHaveLength(Number(isDue));
 });
 
 test("a new epoch is recorded while the target fails", () => {
-  expect(dueBackupReport(record, { epoch: "b", place: undefined }, [old])).toHaveLength(1);
+  expect(dueBackupReport(backupState, { epoch: "b", place: undefined }, [old])).toHaveLength(1);
 });

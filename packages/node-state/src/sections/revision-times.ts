@@ -3,9 +3,6 @@
  * revision that it has applied. So a put does no work for it, and an idle cluster makes no marks.
  */
 import { requireWhole } from "@synod/machines/internal";
-import type { DueCommand } from "@synod/replica/internal";
-import type { TimeSource } from "../log-time.ts";
-import { defineRecord, encodeRecordCommand } from "./definition.ts";
 
 /** All revisions up to this one were written before this time, in milliseconds since 1970 on the leader's clock. */
 export interface TimeMark {
@@ -13,19 +10,21 @@ export interface TimeMark {
   readonly atMs: number;
 }
 
-/** The time between the replica's sight of a new revision and its mark. A replica looks four times a second. */
-const markAfterMs = 500;
+interface Times {
+  /** Ordered by revision. The times are as the leaders gave them, so they may go back. */
+  marks: TimeMark[];
+}
+
 /** With more marks, old ones are thinned out. */
 export const maxMarks = 10_000;
 /** The last time that a `Date` can have. */
 const maxTimeMs = 8.64e15;
 
-export const revisionTimes = defineRecord({
+export const revisionTimes = {
   name: "synod/revision-times",
-  /** Ordered by revision. The times are as the leaders gave them, so they may go back. */
-  initial: (): { marks: TimeMark[] } => ({ marks: [] }),
+  initial: (): Times => ({ marks: [] }),
   commands: {
-    mark(state, { revision, atMs, compacted }: TimeMark & { readonly compacted: number }): void {
+    mark(state: Times, { revision, atMs, compacted }: TimeMark & { readonly compacted: number }): void {
       requireWhole("revision", revision, 1, Number.MAX_SAFE_INTEGER);
       requireWhole("atMs", atMs, 0, maxTimeMs);
       const { marks } = state;
@@ -37,25 +36,8 @@ export const revisionTimes = defineRecord({
       if (marks.length > maxMarks) state.marks = thinned(marks.map((mark) => ({ ...mark })));
     },
   },
-  queries: { marks: (state): readonly TimeMark[] => state.marks },
-});
-
-/** The command that marks the current revision, unless it has a mark. */
-export function dueMark(
-  marks: readonly TimeMark[],
-  revisions: { readonly current: number; readonly compacted: number } | undefined,
-  source: TimeSource,
-): readonly DueCommand[] {
-  const marked = marks.at(-1)?.revision ?? 0;
-  if (revisions === undefined || revisions.current <= marked) return [];
-  const write: DueCommand["write"] = (command) => {
-    // The clock is read after the revision, so all writes up to this revision were made before that time.
-    const { current: revision, compacted } = revisions;
-    const input = { revision, compacted, atMs: Math.floor(source.wallClock()) + 1 };
-    encodeRecordCommand(command, { record: revisionTimes.name, name: "mark", input });
-  };
-  return [{ name: `mark after revision ${marked}`, afterMs: marked === 0 ? 0 : markAfterMs, write }];
-}
+  queries: { marks: (state: Times): readonly TimeMark[] => state.marks },
+};
 
 /** Removes a quarter of the marks or more. The gaps that this leaves are in proportion to their age. */
 function thinned(marks: TimeMark[]): TimeMark[] {

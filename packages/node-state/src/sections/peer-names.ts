@@ -1,8 +1,7 @@
 /**
- * The record from which a peer takes the number of its next node. No two peers may ever get the same one. In a cluster whose
+ * The section from which a peer takes the number of its next node. No two peers may ever get the same one. In a cluster whose
  * members are announced, as in etcd, it also has the list of these members.
  */
-import { defineRecord } from "./definition.ts";
 
 /** A member that was announced before its start, or with which the cluster began. */
 export interface AnnouncedMember {
@@ -46,13 +45,13 @@ type Update = OfCluster & Pick<AnnouncedMember, "id"> & Partial<Omit<AnnouncedMe
 
 const initial = (): Names => ({ cluster: "", last: 0, byNode: new Map(), announced: [], lastId: 0 });
 
-export const peerNames = defineRecord({
+export const peerNames = {
   name: "synod/peers",
   initial,
   commands: {
-    claim: (state, claim: Claim) => nextNode(begun(state, claim), claim),
+    claim: (state: Names, claim: Claim) => nextNode(begun(state, claim), claim),
     /** Gives a new node to the member with one of these addresses. Returns the reason if that is not possible. */
-    claimAnnounced(state, claim: Claim & Pick<AnnouncedMember, "peerUrls">) {
+    claimAnnounced(state: Names, claim: Claim & Pick<AnnouncedMember, "peerUrls">) {
       const { name, members, highest, peerUrls } = claim;
       const member = begun(state, claim).announced.find((each) => sharesHost(each.peerUrls, peerUrls));
       if (member === undefined) return `no member has the address ${peerUrls.join(" or ")}`;
@@ -64,14 +63,14 @@ export const peerNames = defineRecord({
       return { node, id: member.id };
     },
     /** Returns the id of the new member. */
-    announce(state, announcement: Announcement) {
+    announce(state: Names, announcement: Announcement) {
       const { peerUrls, needsPromotion } = announcement;
       if (begun(state, announcement).announced.some((each) => sharesHost(each.peerUrls, peerUrls))) return "taken";
       state.lastId += 1;
       state.announced.push({ id: state.lastId, name: "", clientUrls: [], peerUrls, needsPromotion, nodes: [] });
       return state.lastId;
     },
-    update(state, update: Update) {
+    update(state: Names, update: Update) {
       const { cluster: _cluster, first: _first, id, ...change } = update;
       const others = begun(state, update).announced.filter((each) => each.id !== id);
       if (others.length === state.announced.length) return "unknown";
@@ -80,7 +79,7 @@ export const peerNames = defineRecord({
       return "done";
     },
     /** The peers then remove the member's node. */
-    withdraw(state, withdrawal: OfCluster & Pick<AnnouncedMember, "id">) {
+    withdraw(state: Names, withdrawal: OfCluster & Pick<AnnouncedMember, "id">) {
       const others = begun(state, withdrawal).announced.filter(({ id }) => id !== withdrawal.id);
       if (others.length === state.announced.length) return "unknown";
       if (others.length === 0) return "last";
@@ -89,11 +88,11 @@ export const peerNames = defineRecord({
     },
   },
   queries: {
-    names: (state, cluster: string) => (state.cluster === cluster ? state.byNode : new Map<number, string>()),
-    announced: (state, { cluster, first = [] }: OfCluster): readonly AnnouncedMember[] =>
+    names: (state: Names, cluster: string) => (state.cluster === cluster ? state.byNode : new Map<number, string>()),
+    announced: (state: Names, { cluster, first = [] }: OfCluster): readonly AnnouncedMember[] =>
       state.cluster === cluster && state.announced.length > 0 ? state.announced : first,
   },
-});
+};
 
 function begun(state: Names, { cluster, first = [] }: OfCluster): Names {
   if (state.cluster !== cluster) Object.assign(state, initial(), { cluster });
