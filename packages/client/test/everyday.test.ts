@@ -134,29 +134,11 @@ describe("an unknown option", () => {
     expect([await client.count(), await client.leases()]).toEqual([0, []]);
   });
 
-  test("only causes a warning if programs share it between calls", async () => {
+  test("is refused also if other calls know it", async () => {
     using client = newClient();
-    const warn = vi.spyOn(process, "emitWarning").mockReturnValue();
-    onTestFinished(() => warn.mockRestore());
-    const shared = { deadlineMs: 5000, signal: new AbortController().signal };
-    for (const key of ["a", "b"]) await Promise.all([client.put(key, ""), (await client.lock(key, shared)).release()]);
-    expect(await client.count("", { ...shared, limit: 1 } as typeof shared)).toBe(2);
-    await expect(client.deletePrefix("", { limit: 1 } as never)).rejects.toThrow("no option limit");
-    const ofSemaphore = { size: 2, ttlMs: 60_000 };
-    const ofList = { limit: 1, signal: shared.signal };
-    await (await client.lock("a", ofSemaphore)).release();
-    await using _registration = await client.register("service", "here", ofSemaphore);
-    for await (const event of client.watch("service/", ofList)) {
-      expect(event).toMatchObject({ value: "here" });
-      break;
-    }
-    expect(warn.mock.calls.map(([text]) => text)).toEqual([
-      "lock: the option deadlineMs has no effect on this call",
-      "count: the option limit has no effect on this call",
-      "lock: the option size has no effect on this call",
-      "register: the option size has no effect on this call",
-      "watch: the option limit has no effect on this call",
-    ]);
+    await expect(client.lock("a", { deadlineMs: 5000 } as never)).rejects.toThrow("no option deadlineMs");
+    await expect(client.count("", { limit: 1 } as never)).rejects.toThrow("no option limit");
+    await expect(client.register("service", "here", { size: 2 } as never)).rejects.toThrow("no option size");
   });
 
   test("is not a field of a whole record from which a request is made", async () => {

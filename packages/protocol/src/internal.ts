@@ -18,7 +18,7 @@ export * from "./reconfiguration/index.ts";
 export * from "./service.ts";
 export * from "./signature.ts";
 export * from "./signed-text.ts";
-export { electionTimeouts, endlessWithProgress, stalledSyncMs } from "./limits.ts";
+export { electionTimeouts, stalledSyncMs } from "./limits.ts";
 export type * from "./peers/messages.ts";
 export { PeerRole, type PeerRules } from "./peers/peer-role.ts";
 export { startOf, type KeptNode } from "./peers/start-rules.ts";

@@ -157,9 +157,3 @@ export const electionTimeouts = { minMs: timing.electionTicks * tickMilliseconds
 export function timeoutOf({ electionTicks, timeoutTicks = electionTicks }: Timing): number {
   return timeoutTicks;
 }
-
-/**
- * A `through` above any slot, with which a reader of `derecho` also asks for answers without messages, to learn its position. Readers of
- * earlier releases would not ask again while they are busy, so they get no such answers.
- */
-export const endlessWithProgress = Number.MAX_SAFE_INTEGER - 1;

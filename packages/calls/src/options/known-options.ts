@@ -45,23 +45,12 @@ function faultOf(call: string, options: object | undefined, known: Names): TypeE
   if (options instanceof Date) return new TypeError(`${call}: expected an object with options, got a Date`);
   for (const name in options) {
     if (known[name] === true || Reflect.get(options, name) === undefined || isOfRecord(call, options, name)) continue;
-    if (isShared(call, name)) {
-      warnOnce(`${call}: the option ${name} has no effect on this call`);
-      continue;
-    }
     const names = Object.keys(known);
     const meant = nearest(name, names) ?? names.find((each) => isSameButForUnit(each, name));
     const advice = meant === undefined ? `expected one of ${names.join(", ")}` : `did you mean ${meant}?`;
     return new TypeError(`${call}: there is no option ${name}; ${advice}`);
   }
   return undefined;
-}
-
-/** Programs pass one object to many calls, and earlier releases ignored what a call had no use for. */
-function isShared(call: string, name: string): boolean {
-  if (name === "limit" || name === "after") return call === "count" || call === "watch" || call === "watchBytes";
-  if (name === "size") return call === "lock" || call === "register";
-  return name === "deadlineMs" || name === "staleMs";
 }
 
 const recordFields = ["key", "value", "createRevision", "modRevision", "version", "lease"];

@@ -3,7 +3,6 @@
  */
 import { showValue, MessagesMissed } from "@synod/calls/internal";
 import { addressOf, nodeOf, type Address, type Value } from "@synod/protocol";
-import { endlessWithProgress } from "@synod/protocol/internal";
 import type { Delivered, PlainMessage } from "@synod/protocol/internal/derecho";
 import type { ClientContext } from "../base/client-base.ts";
 import { MessageBatch } from "./message-batch.ts";
@@ -68,7 +67,7 @@ export class Following {
     this.#memory = options.memory ?? new MessageMemory();
   }
 
-  async *batches({ from = 1, through = endlessWithProgress, signal }: FollowOptions = {}): AsyncGenerator<
+  async *batches({ from = 1, through = Number.MAX_SAFE_INTEGER, signal }: FollowOptions = {}): AsyncGenerator<
     MessageBatch,
     void,
     void

@@ -3,7 +3,7 @@
  * once there are some, and then asks for the next. So no client gets messages faster than it processes them.
  */
 import type { Address } from "../address.ts";
-import { endlessWithProgress, type Bounds } from "../limits.ts";
+import type { Bounds } from "../limits.ts";
 import type { Slot } from "../replication/messages.ts";
 import type { Value } from "../value.ts";
 import type { Output } from "./delivery.ts";
@@ -78,7 +78,7 @@ export class Followers {
         values.push({ value });
       }
       // If the client's position were trimmed, it would report missed messages after a restart of the member.
-      const isProgressDue = through === endlessWithProgress && passedBytes >= this.#limits.valueBytes;
+      const isProgressDue = passedBytes >= this.#limits.valueBytes;
       // The slots contained only nulls and requests, and no message was missed, so the client continues to wait.
       if (values.length === 0 && !isMissed && next <= through && !isProgressDue) {
         this.#waiting.set(client, { asked, through, next, passedBytes });

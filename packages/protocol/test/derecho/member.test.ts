@@ -1,6 +1,5 @@
 import { describe, expect, test } from "vitest";
 import { addressOf, nodeOf, timing } from "../../src/index.ts";
-import { endlessWithProgress } from "../../src/limits.ts";
 import { encodeMessages, messagesOf } from "../../src/derecho/internal.ts";
 import { client, Group, text } from "./group.ts";
 
@@ -99,9 +98,7 @@ describe("within a view", () => {
   test("a client that waits behind many requests learns its position before it is trimmed", () => {
     const group = new Group(1);
     group.run();
-    group.step(client, 1, { kind: "Follow", from: 1, through: endlessWithProgress });
-    // A client of an earlier release gets no answer.
-    group.step(addressOf("client", 9), 1, { kind: "Follow", from: 1, through: Number.MAX_SAFE_INTEGER });
+    group.step(client, 1, { kind: "Follow", from: 1, through: Number.MAX_SAFE_INTEGER });
     for (let slot = 1; slot <= 3; slot++) {
       expect(group.answers).toEqual([]);
       group.send(1, String(slot).repeat(400_000));
