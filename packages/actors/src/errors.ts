@@ -1,3 +1,4 @@
+import { ConfigurationError } from "@synod/calls/internal";
 import * as Data from "effect/Data";
 
 /** A worker thread did not start, or ended during a call to it. */
@@ -11,6 +12,18 @@ export class ActorError extends Data.TaggedError("ActorError")<{
   get storageFailure(): string | undefined {
     return this.cause instanceof Error && this.cause.name === "StorageError" ? this.cause.message : undefined;
   }
+}
+
+/** An executor refuses the layout of a program. A ConfigurationError would lose its message on the way between threads. */
+export class ProgramRefused extends Error {
+  override readonly name = "ProgramRefused";
+}
+
+/** Errors from a worker thread arrive without their class. */
+export function startErrorOf(failure: ActorError): ActorError | ConfigurationError {
+  const { cause } = failure;
+  const isRefusal = cause instanceof Error && cause.name === "ProgramRefused";
+  return isRefusal ? new ConfigurationError({ message: `machines: ${cause.message}` }) : failure;
 }
 
 /** Why a worker thread, or a node in it, has ended. Its cause is the error that the thread has not caught, if there is one. */

@@ -4,6 +4,7 @@ export * from "./control.ts";
 export { ThreadEnded } from "./errors.ts";
 export { importEarlierCode } from "./earlier-code.ts";
 export { importDefinitions } from "./definitions.ts";
+export { startErrorOf } from "./errors.ts";
 export { shrinkHeap } from "./garbage.ts";
 export * from "./machine-module.ts";
 export { MemberFacts, type Facts } from "./member-facts.ts";

@@ -4,6 +4,7 @@ import { findPackageJSON, registerHooks, stripTypeScriptTypes } from "node:modul
 import { setImmediate } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { getCallSites } from "node:util";
+import { ProgramRefused } from "./errors.ts";
 import { unsetValueOf, type Place } from "./unset-values.ts";
 
 /** The types of async resources that go on working by themselves. */
@@ -106,10 +107,10 @@ export class ProgramWatch {
     );
   }
 
-  #refusal(fault: string): TypeError {
+  #refusal(fault: string): ProgramRefused {
     const advice =
       "Move defineMachine and what the machines use into a module of its own, and import that. In a bundle, import it first, or leave it out of the bundle";
-    return new TypeError(`the program ${fileURLToPath(this.#url)} defines machines, and ${fault}. ${advice}`);
+    return new ProgramRefused(`the program ${fileURLToPath(this.#url)} defines machines, and ${fault}. ${advice}`);
   }
 }
 

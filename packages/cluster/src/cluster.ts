@@ -5,8 +5,8 @@
  * both are the same cluster.
  */
 import { runPromise, Supervisor, UnknownActor, type ActorError, type RoleRecovery } from "@synod/actors";
-import { clientsEndpoint, routes, type Plan } from "@synod/actors/internal";
-import { Closed, type CallOptions, type ClientOf, WrongService } from "@synod/calls/internal";
+import { startErrorOf, clientsEndpoint, routes, type Plan } from "@synod/actors/internal";
+import { type ConfigurationError, Closed, type CallOptions, type ClientOf, WrongService } from "@synod/calls/internal";
 import {
   AdministratorClient,
   clusterStatusOf,
@@ -39,7 +39,6 @@ import * as Layer from "effect/Layer";
 import * as Scope from "effect/Scope";
 import { storeModuleOf } from "./cluster-name.ts";
 import { modulesOf } from "./defined-machines.ts";
-import type { ConfigurationError } from "./errors.ts";
 import { openFolder } from "./folder.ts";
 import { volatileIdentity } from "./identity.ts";
 import { writeCompleteSnapshot, writeLastSnapshot } from "./last-snapshot.ts";
@@ -135,7 +134,7 @@ export class Cluster implements AsyncDisposable {
       segmentBytes,
       onNotice: (notice) => onNotice(notice),
       onRemoved: (node) => leave(roster, node, onNotice),
-    });
+    }).pipe(Effect.mapError(startErrorOf));
     if (kept !== undefined) {
       const { nodes } = planOf(plan, roster.nodes);
       const { actors, recoveries } = supervisor;

@@ -2,6 +2,7 @@
  * The data folder of a cluster. Only one process can use it at a time, and a marker file says which cluster it holds.
  */
 import { generationFile, newDisk, NodeStarts, roleFolder, type ClusterFolder, type Plan } from "@synod/actors/internal";
+import { ConfigurationError } from "@synod/calls/internal";
 import { FileLog, lockFolder, nodeFiles, StorageError } from "@synod/storage";
 import { isThere, readIfThere, writeWholeFile } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
@@ -9,7 +10,6 @@ import type * as Scope from "effect/Scope";
 import { join, resolve } from "node:path";
 import { keptIdentity, makeKeys, type Identity } from "./identity.ts";
 import { formatOf, newClusterName } from "./cluster-name.ts";
-import { ConfigurationError } from "./errors.ts";
 import type { AnyMarker, Marker } from "./marker.ts";
 import { nobody, nodesOf, planOf, type Comings } from "./roster.ts";
 import { syncCopiedFolder } from "./sync-copy.ts";

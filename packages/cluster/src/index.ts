@@ -3,6 +3,5 @@
  */
 export { Cluster, ClusterService, keyValueLayer } from "./cluster.ts";
 export type { StartError, ClusterStatus, RoleState, Recovered } from "./cluster.ts";
-export { WrongService } from "@synod/calls/internal";
-export { ConfigurationError } from "./errors.ts";
+export { ConfigurationError, WrongService } from "@synod/calls/internal";
 export type { MachineSource, ClusterOptions } from "./options.ts";

@@ -2,11 +2,11 @@
  * The module of the state machine that a cluster runs. Worker threads import it.
  */
 import { importMachine, type MachineModule } from "@synod/actors/internal";
+import { ConfigurationError } from "@synod/calls/internal";
 import { errorCode, isThere } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import { resolve } from "node:path";
 import { isUrl, pathOf } from "./module-url.ts";
-import { ConfigurationError } from "./errors.ts";
 
 export { keyValueModule } from "@synod/actors/internal";
 

@@ -2,10 +2,10 @@
  * The `version` of a state machine that runs in place of the store is not in the log. So the data folder records it, and
  * refuses another version that would run the logged commands again.
  */
+import { ConfigurationError } from "@synod/calls/internal";
 import { readIfThere, writeWholeFile, type StorageError } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
-import { ConfigurationError } from "./errors.ts";
 import { attempt } from "./folder.ts";
 
 export const versionFile = "machine-version";

@@ -1,10 +1,10 @@
 /**
  * Reads the marker file `cluster.json` in the data folder of a cluster.
  */
+import { ConfigurationError } from "@synod/calls/internal";
 import { isThere, StorageError } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
-import { ConfigurationError } from "./errors.ts";
 
 /** The fields of every version. */
 const AnyMarker = Schema.Struct({ format: Schema.Int, takenApart: Schema.optionalKey(Schema.String) });

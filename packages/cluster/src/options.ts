@@ -11,6 +11,7 @@ import {
   type SigningPlace,
 } from "@synod/actors";
 import { callLimits, guardedLogger, toStderr, usualPlacement, type Plan } from "@synod/actors/internal";
+import { ConfigurationError } from "@synod/calls/internal";
 import { faultOfNames, isDefinitions } from "@synod/executor/internal";
 import type { MachineDefinition } from "@synod/machines/internal";
 import { electionTimeouts, maxAcceptors, tickMilliseconds } from "@synod/protocol/internal";
@@ -18,7 +19,6 @@ import { maxQuotaBytes, minQuotaBytes } from "@synod/store/internal";
 import { builtInMachines } from "@synod/workflows/internal";
 import * as Effect from "effect/Effect";
 import { inspect } from "node:util";
-import { ConfigurationError } from "./errors.ts";
 import { moduleUrl } from "./module-url.ts";
 
 /** The module of a state machine. */

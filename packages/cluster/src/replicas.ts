@@ -3,13 +3,12 @@
  * command as before.
  */
 import type { Supervisor } from "@synod/actors";
-import { CommandRefused, MachineHalted, Timeout } from "@synod/calls/internal";
+import { ConfigurationError, CommandRefused, MachineHalted, Timeout } from "@synod/calls/internal";
 import type { MachineClient } from "@synod/client";
 import type { Connection, MachineClients } from "@synod/client/internal";
 import type { MachineDefinition } from "@synod/machines/internal";
 import { migrate } from "@synod/store/internal";
 import * as Effect from "effect/Effect";
-import { ConfigurationError } from "./errors.ts";
 
 /**
  * How long a start waits for the answer, in milliseconds. Without a quorum, or with a long log, the answer comes later.

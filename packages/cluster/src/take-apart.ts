@@ -2,13 +2,13 @@
  * Splits the folder of a cluster in one process into a folder for each node, with which the nodes continue on separate
  * machines. It remains the same cluster, with all promises of its nodes.
  */
+import { ConfigurationError } from "@synod/calls/internal";
 import { isThere, lockFolder, nodeFiles, StorageError } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { attempt, readMarker, takenApartFormat, writeMarker } from "./folder.ts";
-import { ConfigurationError } from "./errors.ts";
 import { versionFile } from "./machine-version.ts";
 import type { Marker } from "./marker.ts";
 import { nodesOf } from "./roster.ts";

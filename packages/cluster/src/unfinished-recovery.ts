@@ -1,6 +1,6 @@
 /** A folder without data looks like that of a new cluster, also if a restore or recovery was about to fill it. */
+import { ConfigurationError } from "@synod/calls/internal";
 import { nodeFiles } from "@synod/storage";
-import { ConfigurationError } from "./errors.ts";
 
 /** A restore or recovery creates this file before it reads the old data, which may take long. */
 export const begunFile = "recovery.begun";

@@ -57,7 +57,7 @@ test.each([
   ["sets cents", `${bank("cents")} var cents: number = 30;`],
 ])("a program with a machine is refused if it %s", async (fault, text) => {
   await expect(run({ "main.mts": `${imports} ${text} ${start}`, "own.mjs": "" })).rejects.toThrow(
-    RegExp(`defines machines, and ${fault}.*a module of its own`),
+    RegExp(`^ConfigurationError: machines: the program .* defines machines, and ${fault}.*a module of its own`, "m"),
   );
 });
 

@@ -5,9 +5,9 @@
 import type { Meter } from "@opentelemetry/api";
 import type { ActorError, NoticeEvent } from "@synod/actors";
 import { guardedLogger, roleFolder, runPromise, toStderr } from "@synod/actors/internal";
-import { warnOfMisspelled, type Known } from "@synod/calls/internal";
+import { ConfigurationError, warnOfMisspelled, type Known } from "@synod/calls/internal";
 import { sharingResults } from "@synod/client/internal";
-import { ConfigurationError, type ClusterOptions } from "@synod/cluster";
+import { type ClusterOptions } from "@synod/cluster";
 import { attempt, modulesOf, quotaOf, recordVersion, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import {
   checkOptions,

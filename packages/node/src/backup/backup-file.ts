@@ -7,7 +7,7 @@
  * of a replica. Each checksum continues from the previous one, beginning with that of the first line. So a missing,
  * repeated or misplaced part is detected.
  */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { nodeFiles, readWhole, StorageError, type OpenFile } from "@synod/storage/internal";
 import { crc32c, setU32, u32 } from "@synod/wire";
 import * as Effect from "effect/Effect";

@@ -5,7 +5,7 @@
  */
 import { loadProtocol, type AnyMessage } from "@synod/actors";
 import { keyValueModule, roleFolder, type ClusterFolder, type Plan } from "@synod/actors/internal";
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { storeModuleOf } from "@synod/cluster/internal";
 import { withMemberships } from "@synod/driver/internal";
 import { withoutMachines, withoutSessions } from "@synod/node-state/internal";

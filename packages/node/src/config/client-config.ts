@@ -2,7 +2,7 @@
  * The configuration of a client, from a file, the environment and flags: how it finds the cluster, and how it
  * identifies itself.
  */
-import { ConfigurationError } from "@synod/cluster/internal/errors";
+import { ConfigurationError } from "@synod/calls/internal";
 import { readPlace, showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";

@@ -1,6 +1,5 @@
 /** Checks all settings against a schema. Reports each fault with its place, the expected value and the actual one. */
-import { nearest } from "@synod/calls/internal";
-import { ConfigurationError } from "@synod/cluster/internal/errors";
+import { ConfigurationError, nearest } from "@synod/calls/internal";
 import * as Effect from "effect/Effect";
 import * as Result from "effect/Result";
 import * as Schema from "effect/Schema";

@@ -2,7 +2,7 @@
  * Loads the settings of a node from its file, the environment and flags. A node, a peer and the commands for their folders
  * and backups each take a part of them. All are checked together, so that the operator can correct all faults at once.
  */
-import type { ConfigurationError } from "@synod/cluster";
+import type { ConfigurationError } from "@synod/calls/internal";
 import * as Effect from "effect/Effect";
 import * as Struct from "effect/Struct";
 import { pathToFileURL } from "node:url";

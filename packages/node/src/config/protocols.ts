@@ -1,7 +1,7 @@
 /** The protocols that nodes on separate machines can run. The others run only within one process. */
 import { protocols, type Plan } from "@synod/actors/internal";
-import { nearest } from "@synod/calls/internal";
-import { checkOptions, type ConfigurationError } from "@synod/cluster/internal";
+import { type ConfigurationError, nearest } from "@synod/calls/internal";
+import { checkOptions } from "@synod/cluster/internal";
 import * as Effect from "effect/Effect";
 
 /** Explains why nodes cannot run a protocol, and names those that they can; undefined when they can run it. */

@@ -1,5 +1,5 @@
 /** The certificates of a node that serves clients of etcd. They follow their files, so a renewal needs no restart. */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { certificatesIn, RenewableKeys } from "@synod/transports/internal/network";
 import type { TlsKeys } from "@synod/transports/network";
 import { createPrivateKey, X509Certificate } from "node:crypto";

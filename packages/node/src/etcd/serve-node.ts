@@ -1,6 +1,6 @@
 /** Runs the server for clients of etcd in a node's state thread, and gives it certificates and metrics. */
 import { mayPass, pause, type NoticeEvent } from "@synod/actors/internal";
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { errorMessage } from "@synod/storage/internal";
 import type { TlsKeys } from "@synod/transports/internal/network";
 import type { Remote } from "comlink";

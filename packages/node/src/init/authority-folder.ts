@@ -2,7 +2,7 @@
  * The folder of a cluster's certificate authority. It contains everything that is needed to admit another node or
  * client, and to renew certificates.
  */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { isThere } from "@synod/storage/internal";
 import type { Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";

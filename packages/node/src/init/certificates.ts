@@ -1,7 +1,7 @@
 /**
  * Certificates for a running cluster: for additional clients and nodes.
  */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { isClientName, type Permission, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { join, resolve } from "node:path";

@@ -1,7 +1,7 @@
 /**
  * Plans a new cluster on separate machines, from an operator's options or from the folder of an existing cluster.
  */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { newClusterName } from "@synod/cluster/internal";
 import { checkOptions, keyValueModule, loadMachineName, type WholeFolder } from "@synod/cluster/internal/parts";
 import type { Place } from "@synod/transports/network";

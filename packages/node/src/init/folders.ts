@@ -1,5 +1,5 @@
 /** Creates folders with files for operators to copy. Existing files are never overwritten. */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { errorCode, isThere, nodeFiles, rename } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import { mkdir, open, readdir, rm, stat, writeFile, type FileHandle } from "node:fs/promises";

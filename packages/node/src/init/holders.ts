@@ -1,5 +1,5 @@
 /** The folders of a cluster's nodes and clients, as far as the authority needs them. */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { isThere } from "@synod/storage/internal";
 import { certificatesIn, identityOf, keyIdOf } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";

@@ -2,7 +2,7 @@
  * Creates a new cluster for separate machines: a folder for each node, for a client, and for the authority that signs
  * their certificates. Its data may come from a cluster that ran in one process.
  */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { checkOptions, openWhole } from "@synod/cluster/internal/parts";
 import type { Place } from "@synod/transports/network";
 import * as Effect from "effect/Effect";

@@ -1,7 +1,7 @@
 /**
  * Determines the addresses of a new cluster's nodes from the given hosts.
  */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { readPlace, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { isIP } from "node:net";

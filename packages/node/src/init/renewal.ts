@@ -1,5 +1,5 @@
 /** Renews the certificates in the folders of nodes and clients. */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { keyIdOf, type Identity } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { X509Certificate } from "node:crypto";

@@ -2,7 +2,7 @@
  * The revoked keys in the folder of the authority. With them, a renewal needs no running cluster, and the keys can be revoked again
  * in a cluster that was restored to an earlier time.
  */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { readRevokedKeys, type RevokedKey } from "@synod/node-state/internal";
 import { isThere } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";

@@ -2,7 +2,7 @@
  * Changes the authority of a cluster in three steps. After each, the operator copies files to all machines, so that old and new
  * certificates work side by side in between. Each step can be repeated after an interruption.
  */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { certificatesIn, keyIdOf } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { X509Certificate } from "node:crypto";

@@ -1,5 +1,5 @@
 /** The ports of a peer with etcd's flags, which may name more addresses than its node listens at. */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { listeningOptions, showPlace, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";

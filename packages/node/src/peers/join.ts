@@ -1,8 +1,8 @@
 /** A peer inside a service, together with a client of its cluster. */
 import { runPromise } from "@synod/actors/internal";
-import { requireKnown, type Known } from "@synod/calls/internal";
+import { ConfigurationError, requireKnown, type Known } from "@synod/calls/internal";
 import { connect, type RemoteCluster } from "@synod/client";
-import { ConfigurationError, type ClusterOptions } from "@synod/cluster";
+import { type ClusterOptions } from "@synod/cluster";
 import { checkOptions } from "@synod/cluster/internal/parts";
 import { inProgramOnly } from "@synod/machines/internal";
 import * as Struct from "effect/Struct";

@@ -6,7 +6,7 @@
  *     former/        that of the node before, until the present one is a member
  *     tls/           the certificates that it has made from the secret
  */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { unfinishedRecovery } from "@synod/cluster/internal";
 import type { Founder, KeptNode, PeerRecord } from "@synod/protocol/internal";
 import {

@@ -1,8 +1,8 @@
 /** Runs a peer: asks the other peers, lets `PeerRole` decide, and carries out its step, round after round. */
 import type { NoticeEvent } from "@synod/actors/internal";
 import { guardedLogger, isDiskError, lacksFiles, toStderr } from "@synod/actors/internal";
+import { ConfigurationError } from "@synod/calls/internal";
 import { sectionOf } from "@synod/client/internal";
-import { ConfigurationError } from "@synod/cluster";
 import { inProgramOnly } from "@synod/machines/internal";
 import { peerNames, type AnnouncedMember } from "@synod/node-state/internal";
 import { PeerRole, startOf, type Founder, type PeerStep, type Round } from "@synod/protocol/internal";

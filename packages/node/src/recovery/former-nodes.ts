@@ -3,7 +3,7 @@
  * call the new cluster by themselves. The call is that of a client, so nodes of all releases answer it.
  */
 import { type Supervisor } from "@synod/actors/internal";
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { attempt } from "@synod/cluster/internal";
 import { addressOf, nodeOf } from "@synod/protocol";
 import type { Majority } from "@synod/protocol/internal";

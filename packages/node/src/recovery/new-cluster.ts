@@ -3,7 +3,7 @@
  * certificates stay, so clients need no change. It is a later generation, which the old nodes cannot join.
  */
 import { type Plan } from "@synod/actors/internal";
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { attempt } from "@synod/cluster/internal";
 import { checkOptions, keyValueModule, loadMachineName, openFolder } from "@synod/cluster/internal/parts";
 import { encodeMembership, majority, membershipOf, unchanged } from "@synod/protocol/internal";

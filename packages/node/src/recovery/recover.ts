@@ -1,6 +1,6 @@
 /** Finds out what a new cluster can take from the folders of survivors, and what may be lost. */
 import { isDiskError, keyValueModule } from "@synod/actors/internal";
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { attempt, requireVersion, storeModuleOf } from "@synod/cluster/internal";
 import { checkOptions, loadMachineIdentity } from "@synod/cluster/internal/parts";
 import { isPhase1Quorum, membersAmong } from "@synod/protocol/internal";

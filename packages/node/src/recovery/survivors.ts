@@ -1,6 +1,6 @@
 /** Reads the folders of the nodes that have survived, without changing their data. */
 import { hasCode, mayPass, NodeStarts, roleFolder, type AnyMessage, type Plan } from "@synod/actors/internal";
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { attempt } from "@synod/cluster/internal";
 import { SurvivingLog } from "@synod/protocol/internal";
 import { asEntry, type Message } from "@synod/protocol/multi";

@@ -1,6 +1,6 @@
 /** The data folders in which a recovered or restored cluster begins. */
 import { mayPass } from "@synod/actors/internal";
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import type { RevokedKey } from "@synod/node-state/internal";
 import { isFormer, type Membership } from "@synod/protocol/internal";
 import { isThere, nodeFiles } from "@synod/storage/internal";

@@ -1,6 +1,7 @@
 /** The threads of a node, seen from the main thread. */
 import { runPromise, Supervisor, type ActorError, type RoleReport, type SupervisorSettings } from "@synod/actors";
-import { pause, rolesOfThread, runFork, ThreadEnded } from "@synod/actors/internal";
+import { startErrorOf, pause, rolesOfThread, runFork, ThreadEnded } from "@synod/actors/internal";
+import type { ConfigurationError } from "@synod/calls/internal";
 import type { TlsKeys } from "@synod/transports/network";
 import Comlink, { type Remote } from "comlink";
 import * as Deferred from "effect/Deferred";
@@ -33,7 +34,7 @@ export class NodeThreads {
     keys,
     main,
     ...settings
-  }: NodeThreadsSettings): Effect.fn.Return<NodeThreads, ActorError, Scope.Scope> {
+  }: NodeThreadsSettings): Effect.fn.Return<NodeThreads, ActorError | ConfigurationError, Scope.Scope> {
     const running = Deferred.makeUnsafe<NodeThreads>();
     const renew = (): void =>
       void runFork(Effect.flatMap(Deferred.await(running), (each) => each.#renew(keys.present())));
@@ -50,7 +51,7 @@ export class NodeThreads {
         // The keys may have been renewed while the threads read the log.
         started: () => given === keys.present() || renew(),
       },
-    });
+    }).pipe(Effect.mapError(startErrorOf));
     const threads = new NodeThreads(supervisor);
     yield* Deferred.succeed(running, threads);
     // A thread that has ended, or is blocked, has nothing to hand over.

@@ -1,5 +1,5 @@
 /** Connects the writer of the continuous backup with a node's target and thread. */
-import { ConfigurationError } from "@synod/cluster";
+import { ConfigurationError } from "@synod/calls/internal";
 import { errorMessage } from "@synod/storage/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";

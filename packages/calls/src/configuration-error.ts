@@ -1,9 +1,4 @@
-/**
- * Errors of a cluster.
- */
-import { TaggedError } from "@synod/calls/internal";
-
-export { WrongService } from "@synod/calls/internal";
+import { TaggedError } from "./tagged-error.ts";
 
 /** An invalid option. The message names it and the expected value. */
 export class ConfigurationError extends TaggedError("ConfigurationError")<{
