@@ -53,7 +53,7 @@ export type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./inferred.ts";
 export type { AddedJob, JobOptions, NewJobOptions } from "./job-options.ts";
 export { jsonMachine, type JsonMachineOptions } from "./json/json-machine.ts";
 export { encodeJson, readJson } from "./json/json-text.ts";
-export { decodeState, encodeState } from "./json/state.ts";
+export { decodeState, encodeState } from "./json/state-text.ts";
 export { pageByName, type NamePage } from "./name-pages.ts";
 export { inProgramOnly, setDefinitionLoader, uptimeOf, variantOf, type DefinitionLoader } from "./registry.ts";
 export { checkInput, InvalidInput, outputOf, type StandardSchema } from "./standard-schema.ts";

@@ -8,6 +8,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { jsonMachine } from "../src/index.ts";
 import { encodeJson, encodeState, readJson } from "../src/internal.ts";
+import { readSnapshot } from "../src/json/snapshot.ts";
 
 interface Item {
   count: number;
@@ -71,7 +72,7 @@ function outcome(machine: StateMachine, command: unknown): unknown {
   }
 }
 
-const stateOf = (machine: StateMachine): string => Buffer.concat([...machine.snapshot()]).toString("latin1", 4);
+const stateOf = (machine: StateMachine): string => encodeState(readSnapshot(machine.snapshot()));
 
 test("a command that throws after its first change changes nothing", () => {
   const machine = newShopMachine();

@@ -94,8 +94,8 @@ export interface Check {
   readonly step: (typeof checkSteps)[number];
   readonly node: number;
   /**
-   * For `digest`: the slot of the `compare`, and the checksum of the state. Otherwise 0, except that a `compare`
-   * may have a nonce as its digest.
+   * For `digest`: the slot of the `compare`, and the checksum of the state. For `compare`: the form of the snapshots
+   * to compare, which is 0 in logs of earlier releases, and possibly a nonce.
    */
   readonly slot: number;
   readonly digest: number;

@@ -1,4 +1,5 @@
 /** The public names, and those that only Synod's own packages use, which may change in any release. */
+export { wantsEarlierSnapshot, withEarlierSnapshots } from "./earlier-snapshots.ts";
 export * from "./index.ts";
 export * from "./machine.ts";
 export { illFormed, IllFormedText } from "./utf8.ts";

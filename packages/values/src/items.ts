@@ -35,7 +35,8 @@ const constants = [undefined, null, false, true, NaN];
  *
  * - `checked`: they come from the user's code, so it refuses what would come back as something else.
  * - `stored`: they are a state, which has only what was accepted.
- * - `replayed`: every replica writes them, also from earlier logs, so this never changes. It fills holes and drops further properties.
+ * - `replayed`: every replica writes them, also from earlier logs, so this never changes. It fills holes, drops further properties,
+ *   and makes a Uint8Array of a Buffer.
  */
 export type Source = "checked" | "stored" | "replayed";
 
@@ -72,7 +73,7 @@ export class ItemWriter {
     const kind = this.#kindOf(object);
     this.admit(object, kind);
     this.#found.add(object);
-    writer.u8(kind === "bytes" && this.isBuffer(object) ? tag.buffer : kinds.indexOf(kind));
+    writer.u8(kind === "bytes" && this.#isBuffer(object) ? tag.buffer : kinds.indexOf(kind));
     if (kind !== "date" && kind !== "bytes") return;
     const [content] = this.#counted(object, kind);
     if (content instanceof Uint8Array) writer.bytes(content);
@@ -108,8 +109,8 @@ export class ItemWriter {
     if (this.#source === "checked") requireNothingLost(object, kind);
   }
 
-  protected isBuffer(bytes: object): boolean {
-    return isBuffer(bytes);
+  #isBuffer(bytes: object): boolean {
+    return this.#source !== "replayed" && isBuffer(bytes);
   }
 
   #kindOf(object: object): Kind {

@@ -40,7 +40,7 @@ export function writeExact(
 
 /** For write sets and earlier logs, whose bytes must never change: a Buffer becomes a Uint8Array. @throws TypeError if it is not plain data */
 export function writeValue(writer: ByteWriter, value: unknown): void {
-  if (isObject(value)) new ReplayedWriter(value, "replayed").write(writer, Infinity);
+  if (isObject(value)) new ValueWriter(value, "replayed").write(writer, Infinity);
   else writePrimitive(writer, value);
 }
 
@@ -79,12 +79,6 @@ export class ValueWriter extends ItemWriter {
 
   protected override itemsOf(object: object, kind: Kind): readonly unknown[] {
     return this.#preserved?.get(object) ?? super.itemsOf(object, kind);
-  }
-}
-
-class ReplayedWriter extends ValueWriter {
-  protected override isBuffer(): boolean {
-    return false;
   }
 }
 

@@ -39,6 +39,8 @@ interface Snapshots {
   readonly failed: (failure: MachineError) => void;
 }
 
+/** In place of a slot, a `compare` names the form of the snapshots to compare. Those of earlier releases have 0. */
+const snapshotForm = 1;
 /** Digests take at most this share of a replica's time, so a large state is compared less often. */
 const timeShare = 0.005;
 /** Memory can also fail while no command runs. */
@@ -135,7 +137,7 @@ export class Comparisons {
   applied(slot: number, checks: readonly Check[]): void {
     for (const { step, node, slot: compared, digest } of checks) {
       if (step === "compare" && node === this.#options.node && digest === this.#nonce) this.#nonce = 0;
-      if (step === "compare" && this.#nonce === 0) this.#compare(slot);
+      if (step === "compare" && this.#nonce === 0) this.#compare(slot, compared !== snapshotForm);
       else if (step === "snapshot" && node !== this.#options.node) this.#snapshots.write();
       else if (step === "snapshot" && this.#repair !== undefined) this.#repair.slot ??= slot;
       if (step === "snapshot") this.settledSlot = Math.max(this.settledSlot, compared);
@@ -218,12 +220,13 @@ export class Comparisons {
     this.#digests.abandon();
   }
 
-  #compare(slot: number): void {
+  #compare(slot: number, isEarlier: boolean): void {
     const { node, nowMs, trustedNode } = this.#options;
     const last = this.#rounds.at(-1);
     this.#comparedAt = nowMs();
     if (this.#replica.halted !== undefined || this.#repair !== undefined || last?.slot === slot) return;
     const round = new Round(slot, node, this.#snapshots.voters(), trustedNode);
+    round.isEarlier = isEarlier;
     const isReplay = last?.reports.has(node) === true;
     if (!(isReplay ? this.#digests.hasTime : this.#digests.canBegin)) return void (this.#postponed = round);
     // The newest comparison of a replay covers the most commands. But it may have no reports, so the one before it continues, too.
@@ -237,6 +240,7 @@ export class Comparisons {
     this.#rounds = [...this.#rounds.slice(1 - keptRounds), round];
     round.migrations = machine.migrations ?? 0;
     this.#digests.begin(
+      round.isEarlier,
       (digest) => {
         const { awaitsReplay } = round;
         round.own = digest;
@@ -302,7 +306,10 @@ export class Comparisons {
     // A replica that is behind would not see its own entry, and would make the others compute a digest each second.
     if (!awaitsSending && this.#snapshots.isBehind()) return;
     this.#proposedAt = now;
-    this.#propose({ step: "compare", digest: this.#nonce }, isUnverified ? this.#snapshots.voters() : [node]);
+    this.#propose(
+      { step: "compare", slot: snapshotForm, digest: this.#nonce },
+      isUnverified ? this.#snapshots.voters() : [node],
+    );
   }
 
   /**

@@ -21,6 +21,8 @@ export class Round {
   readonly #trustedNode: number | undefined;
   /** The first digest of each node in the log. After a restart, the one of this node is from the earlier process. */
   readonly reports = new Map<number, number>();
+  /** Whether an earlier release has asked for it, so that the digests are of snapshots in its form. */
+  isEarlier = false;
   /** What this process has computed. */
   own: number | undefined;
   /** How many migrations the machine had run when its digest began. */

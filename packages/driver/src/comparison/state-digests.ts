@@ -1,5 +1,5 @@
 /** Computes checksums of a replica's state in small steps, while commands go on. */
-import type { StateMachine } from "@synod/replica";
+import { withEarlierSnapshots, type StateMachine } from "@synod/replica/internal";
 import { crc32c } from "@synod/wire";
 
 /** The number of parts of a snapshot that are read at once. */
@@ -45,13 +45,13 @@ export class StateDigests {
   }
 
   /** @param failed gets the error of a machine that cannot save its state */
-  begin(done: (digest: number) => void, failed: (failure: unknown) => void): void {
+  begin(isEarlier: boolean, done: (digest: number) => void, failed: (failure: unknown) => void): void {
     const digest: Digest = { checksum: 0, spentMs: 0 };
     const step = (): void => {
       const since = this.#nowMs();
       let hasMore: boolean;
       try {
-        hasMore = this.#read(digest);
+        hasMore = isEarlier ? withEarlierSnapshots(() => this.#read(digest)) : this.#read(digest);
       } catch (failure) {
         this.abandon();
         return failed(failure);

@@ -2,21 +2,12 @@
  * Makes a state machine from plain functions, for small states. Commands and replies are JSON, and the state is plain
  * data.
  */
-import {
-  isExhaustion,
-  messageOf,
-  partBytes,
-  PartsReader,
-  RefusalError,
-  ReplyError,
-  textOf,
-  utf8,
-  type StateMachine,
-} from "@synod/replica/internal";
+import { isExhaustion, messageOf, RefusalError, ReplyError, type StateMachine } from "@synod/replica/internal";
 import { ReplayedChange, type Change, applyWrites } from "@synod/values/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { encodeAnswer, readSent } from "./json-text.ts";
-import { decodeState, encodeState } from "./state.ts";
+import { readSnapshot, snapshotOf } from "./snapshot.ts";
+import { decodeState, encodeState, replayedCopyOf } from "./state-text.ts";
 
 /**
  * The parts of a state machine of your own. All of them must be deterministic: no clock, no randomness, nothing that
@@ -85,7 +76,7 @@ export function jsonMachine<State, Command = unknown, Reply = unknown, Query = u
           },
           (copy) => {
             const result = run(copy);
-            root = [decodeState(encodeState(copy))];
+            root = [replayedCopyOf(copy)];
             return result;
           },
         ),
@@ -111,14 +102,9 @@ export function jsonMachine<State, Command = unknown, Reply = unknown, Query = u
         ),
       );
     },
-    // The properties keep the order in which they were added, because a machine may depend on this order. It is the
-    // same on every node.
-    snapshot: () => cut(utf8(encodeState(root[0]))),
+    snapshot: () => snapshotOf(root[0]),
     restore(parts) {
-      const reader = new PartsReader(parts);
-      const bytes = reader.bytes("state");
-      reader.end("snapshot");
-      root = [decodeState(textOf(bytes))];
+      root = [readSnapshot(parts)];
     },
   };
 }
@@ -138,7 +124,7 @@ function onViewOrCopy<State, Result>(
     const mayBeOfView = (error: unknown): boolean =>
       error instanceof TypeError || Object(error).name === "DataCloneError";
     if (!mayBeOfView(failure) && !mayBeOfView(Object(failure).cause)) throw failure;
-    return onCopy(decodeState(encodeState(root[0])));
+    return onCopy(replayedCopyOf(root[0]));
   }
 }
 
@@ -176,13 +162,4 @@ function refusing<Result>(act: () => Result): Result {
     if (isExhaustion(failure) || failure instanceof RefusalError) throw failure;
     throw new RefusalError(messageOf(failure));
   }
-}
-
-function* cut(text: Uint8Array): Generator<Uint8Array, undefined> {
-  const writer = new ByteWriter(text.length + 4);
-  writer.bytes(text);
-  for (let at = 0; at < writer.length; at += partBytes) {
-    yield writer.view(at, Math.min(writer.length, at + partBytes)).slice();
-  }
-  return undefined;
 }

@@ -3,7 +3,7 @@
  * was edited under the same version, it makes a state that the cluster never had. A difference is only a warning, because a machine
  * that is not deterministic must still be recoverable.
  */
-import { headersOf, type Replica } from "@synod/replica/internal";
+import { headersOf, withEarlierSnapshots, type Replica, type StateMachine } from "@synod/replica/internal";
 import { crc32c } from "@synod/wire";
 
 export interface LoggedValue {
@@ -58,10 +58,17 @@ export async function lastRecorded(
 export function compare({ appliedSlot, machine }: Replica, recorded: Recorded | undefined): Comparison | undefined {
   if (recorded === undefined || appliedSlot < recorded.slot || appliedSlot >= recorded.changedAt) return undefined;
   const { slot, digests } = recorded;
-  let digest = 0;
-  for (const part of machine.snapshot(true)) digest = crc32c(part, 0, part.length, digest);
+  const current = digestOf(machine);
+  // An earlier release may have written the log.
+  const digest = [...digests.values()].includes(current) ? current : withEarlierSnapshots(() => digestOf(machine));
   const nodes = [...digests.keys()].filter((node) => digests.get(node) === digest);
   const others = [...digests.keys()].filter((node) => !nodes.includes(node));
   const difference = `after slot ${slot}, the restored state differs from that of node ${others.join(" and ")}; check that the machines have the same code as on the nodes`;
   return { slot, digest, nodes, difference: nodes.length > others.length ? undefined : difference };
+}
+
+function digestOf(machine: StateMachine): number {
+  let digest = 0;
+  for (const part of machine.snapshot(true)) digest = crc32c(part, 0, part.length, digest);
+  return digest;
 }

@@ -2,19 +2,33 @@
  * The commands of the clients in a Multi-Paxos scenario, and their description in words. Each command is a line of a
  * journal that every replica keeps.
  */
-import { jsonMachine, encodeJson, readJson } from "@synod/machines/internal";
+import { encodeJson, readJson } from "@synod/machines/internal";
 import type { Address } from "@synod/protocol";
 import { encodeOpen, QueryWriter, ReplyReader, RequestWriter, type StateMachine } from "@synod/replica";
-import { ByteReader } from "@synod/wire";
+import { ByteReader, ByteWriter } from "@synod/wire";
 import { showBytes, type ShowBytes } from "../../trace/show.ts";
 
 /** A line is added at the end, and its number is the reply; a read asks for all lines. */
 export function newJournal(): StateMachine {
-  return jsonMachine<unknown[]>({
+  let lines: unknown[] = [];
+  return {
     name: "journal/1",
-    initial: () => [],
-    apply: (lines, line) => lines.push(line),
-  });
+    apply: (command, reply) => encodeJson(reply, lines.push(readJson(command))),
+    query(query, reply) {
+      readJson(query);
+      encodeJson(reply, lines);
+    },
+    snapshot() {
+      const writer = new ByteWriter();
+      encodeJson(writer, lines);
+      return [writer.take()];
+    },
+    restore(parts) {
+      const writer = new ByteWriter();
+      for (const part of parts) writer.raw(part);
+      lines = readJson(new ByteReader(writer.view())) as unknown[];
+    },
+  };
 }
 
 /** Creates the messages of clients, and remembers their meaning. */

@@ -1,7 +1,6 @@
 /**
- * The state of a machine as text, from which exactly the same state can be restored, including what JSON lacks: maps,
- * `undefined`, `NaN`, and objects that appear in two places. A replica that starts from a snapshot must not differ from
- * the others.
+ * The state of a machine as text, as earlier snapshots have it. Logs depend on the writer, too: they have checksums of this text, and
+ * commands that were accepted or refused by a copy through it.
  *
  *     text       JSON: ["state/1", reference to the state, object 0, object 1, ...]
  *     reference  a text, boolean, null or number; [3] for object 3; ["NaN"], ["undefined"] ... for what JSON lacks
@@ -10,7 +9,7 @@
  * None of these functions is recursive, so the remaining stack of a thread never decides whether a state can be read.
  */
 import { messageOf } from "@synod/replica/internal";
-import { copyOfBytes, isBuffer, exactKindOf } from "@synod/values/internal";
+import { copyOfBytes, isBuffer, exactKindOf, type Kind } from "@synod/values/internal";
 import { DecodeError } from "@synod/wire";
 import { byteString } from "@synod/wire/internal";
 
@@ -24,7 +23,7 @@ interface Found {
 }
 
 /** @throws TypeError, with the place, for values that are not plain data, such as functions */
-export function encodeState(state: unknown): string {
+export function encodeState(state: unknown, kindOf = exactKindOf): string {
   const numbers = new Map<object, number>();
   const found: Found[] = [];
   const refer = (value: unknown, within: Found | undefined, key: unknown): unknown => {
@@ -35,8 +34,26 @@ export function encodeState(state: unknown): string {
   };
   const text: unknown[] = [format, refer(state, undefined, "state")];
   // The loop also encodes objects that are found while it runs.
-  for (const each of found) text.push(encodeObject(each, (value, key) => refer(value, each, key)));
+  for (const each of found) text.push(encodeObject(each, kindOf(each.value), (value, key) => refer(value, each, key)));
   return JSON.stringify(text);
+}
+
+const kindsByPrototype = new Map<unknown, Kind>([
+  [Object.prototype, "object"],
+  [null, "bare"],
+  [Array.prototype, "array"],
+  [Map.prototype, "map"],
+  [Set.prototype, "set"],
+  [Date.prototype, "date"],
+]);
+
+/**
+ * The copy for a command. Replicas run logged commands again, so what it refuses never changes: also bytes, and objects of other realms.
+ *
+ * @throws TypeError
+ */
+export function replayedCopyOf<State>(state: State): State {
+  return decodeState(encodeState(state, (value) => kindsByPrototype.get(Object.getPrototypeOf(value))));
 }
 
 function referToPrimitive(value: unknown, within: Found | undefined, key: unknown): unknown {
@@ -55,9 +72,12 @@ function referToPrimitive(value: unknown, within: Found | undefined, key: unknow
   }
 }
 
-function encodeObject(found: Found, refer: (value: unknown, key: unknown) => unknown): readonly unknown[] {
+function encodeObject(
+  found: Found,
+  kind: Kind | undefined,
+  refer: (value: unknown, key: unknown) => unknown,
+): readonly unknown[] {
   const { value, within, key } = found;
-  const kind = exactKindOf(value);
   if (kind === "bytes") return [isBuffer(value) ? "buffer" : "bytes", byteString(value as Uint8Array)];
   const properties = propertiesOf(found);
   const entries = (): readonly unknown[] => properties.flatMap(([name, held]) => [name, refer(held, name)]);
