@@ -1,5 +1,5 @@
 /** The names that only Synod's own packages use. They may change in any release. */
-export { ConfigurationError } from "./configuration-error.ts";
+export { ConfigurationError } from "./errors/configuration-error.ts";
 export { abortedBy, onAbort, type Signal } from "./options/abort-listeners.ts";
 export {
   admit,
