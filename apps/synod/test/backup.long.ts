@@ -18,7 +18,7 @@ import {
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { writeBackup } from "../src/remote/write-backup.ts";
+import { writeBackup } from "../src/connection/write-backup.ts";
 import { beginCluster } from "./one-node-cluster.ts";
 import { newFolder } from "./program.ts";
 import { runHere } from "./run-here.ts";
@@ -86,7 +86,7 @@ test("a backup does not replace a link to the output of its process, such as /de
   const descriptor = openSync(output, "w");
   onTestFinished(() => closeSync(descriptor));
   symlinkSync(output, link);
-  const source = JSON.stringify(new URL("../src/remote/write-backup.ts", import.meta.url));
+  const source = JSON.stringify(new URL("../src/connection/write-backup.ts", import.meta.url));
   const script = `await (await import(${source})).writeBackup(${JSON.stringify(link)}, [])`;
   const { stderr } = spawnSync(process.execPath, ["-e", script], { stdio: ["ignore", descriptor, "pipe"] });
   expect(String(stderr)).toContain(`${link} leads to the output of this command`);

@@ -3,7 +3,7 @@ import * as Effect from "effect/Effect";
 import * as Fiber from "effect/Fiber";
 import { once } from "node:events";
 import { expect, test } from "vitest";
-import { cancellable } from "../src/remote/cancellable.ts";
+import { cancellable } from "../src/connection/cancellable.ts";
 
 async function errorsAfterInterrupting(run: Parameters<typeof cancellable>[0]): Promise<readonly string[]> {
   const errors: string[] = [];

@@ -1,6 +1,6 @@
 import { CommandRefused, NoQuorum } from "@synod/client";
 import { expect, test } from "vitest";
-import { explained } from "../src/remote/reach.ts";
+import { explained } from "../src/connection/reach.ts";
 
 test("if another state machine refuses a command of the key-value store, the message names that machine", async () => {
   const refused = new CommandRefused({

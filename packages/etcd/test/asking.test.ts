@@ -13,7 +13,7 @@ import { NotAnswered } from "@synod/client/internal";
 import { StoreError } from "@synod/store/internal";
 import { expect, test } from "vitest";
 import { codes } from "../src/errors.ts";
-import { grpcErrorOf } from "../src/services/asking.ts";
+import { grpcErrorOf } from "../src/server/asking.ts";
 
 test.each([
   new NotAnswered({ message: "node 1 is not connected" }),

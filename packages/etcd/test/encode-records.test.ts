@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { RangeResponse } from "../src/messages/kv.ts";
 import { encode } from "../src/protobuf/encode.ts";
 import { keyValueOf } from "../src/services/conversions.ts";
-import { encodeRecords } from "../src/services/encode-records.ts";
+import { encodeRecords } from "../src/messages/encode-records.ts";
 
 /** The records as the store answers them. */
 function pageOf(records: readonly KeyRecord[]) {

@@ -9,7 +9,7 @@ import { scheduler } from "../src/scheduler.ts";
 import type { Store } from "../src/store.ts";
 import type { Events } from "../src/watch/events.ts";
 import { Feed } from "../src/watch/feed.ts";
-import { Watcher, type WatcherEnds } from "../src/watch/watcher.ts";
+import { Watcher, type WatcherEnds } from "../src/services/watcher.ts";
 import { countAlive } from "./garbage.ts";
 
 type Request = ConstructorParameters<typeof Watcher>[1];

@@ -7,7 +7,7 @@ import { encodeFrame } from "../src/protobuf/encode.ts";
 import type { StreamMethod } from "../src/server/method.ts";
 import { requestsOf } from "../src/server/requests.ts";
 import { watchMethods } from "../src/services/watch.ts";
-import { Watcher } from "../src/watch/watcher.ts";
+import { Watcher } from "../src/services/watcher.ts";
 import { parsing } from "./json-calls.ts";
 import { callWith, newContext, newNode } from "./beside-replica.ts";
 import { messagesOf, RawClient } from "./raw-client.ts";

@@ -6,7 +6,7 @@
  */
 import { endOfCommand } from "./commands.ts";
 import { keyOf, type Digest } from "./digest.ts";
-import type { Slot } from "./replication/messages.ts";
+import type { Slot } from "./log-messages.ts";
 import type { Value } from "./value.ts";
 
 interface Proposed {

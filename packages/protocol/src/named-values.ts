@@ -8,7 +8,7 @@
 import { keyOf, type Digest } from "./digest.ts";
 import { keptBytes } from "./kept-bytes.ts";
 import type { LayoutsOf } from "./layout.ts";
-import type { Slot } from "./replication/messages.ts";
+import type { Slot } from "./log-messages.ts";
 import { noOp, type Value } from "./value.ts";
 
 /** The next leader asks an acceptor for the value of a vote that it reported. */

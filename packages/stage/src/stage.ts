@@ -16,9 +16,9 @@ import {
   type Stored,
   type WatchedStage,
   type QuorumSizes,
-} from "./play/spectator.ts";
-import { isLie } from "./play/lie.ts";
-import { watched, type RoleBehaviour } from "./play/watched-role.ts";
+} from "./watching/spectator.ts";
+import { isLie } from "./watching/lie.ts";
+import { watched, type RoleBehaviour } from "./watching/watched-role.ts";
 import { Schedule } from "./simulated/schedule.ts";
 import { KeyRing } from "./simulated/signatures.ts";
 import { showFields, showMembers, showPlain, type ShowBytes } from "./trace/show.ts";

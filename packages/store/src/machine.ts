@@ -4,9 +4,9 @@ import type { DueCommand, DueHost, Recent, StateMachine, Touch } from "@synod/re
 import { ByteReader, DecodeError, type ByteWriter } from "@synod/wire";
 import { newContents, storeVersion, type StoreVersion } from "./contents.ts";
 import { commandKind, replyKind } from "./format/key-value.ts";
-import { readSnapshot } from "./format/snapshot.ts";
-import { expireKeys } from "./leases/expire-keys.ts";
-import { seesOverdue } from "./leases/overdue.ts";
+import { readSnapshot } from "./snapshot.ts";
+import { expireKeys } from "./calls/expire-keys.ts";
+import { seesOverdue } from "./calls/overdue.ts";
 import { KeyValueState } from "./memory/key-value-state.ts";
 import { migrationOf, type Write } from "./migrations/commands.ts";
 import { storeOf } from "./migrations/earlier-store.ts";

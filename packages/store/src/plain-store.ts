@@ -8,9 +8,9 @@ import type { ByteReader, ByteWriter } from "@synod/wire";
 import { writeStatus } from "./format/administration.ts";
 import { commandKind, queryKind } from "./format/key-value.ts";
 import { writeStoreError } from "./format/replies.ts";
-import { plainParts } from "./format/snapshot.ts";
+import { plainParts } from "./snapshot.ts";
 import { StoreError } from "./format/store-error.ts";
-import { KeyCalls, type KeyWrites } from "./key-calls.ts";
+import { KeyCalls, type KeyWrites } from "./calls/key-calls.ts";
 import type { KeyValueState } from "./memory/key-value-state.ts";
 import { unknownKind } from "./store.ts";
 

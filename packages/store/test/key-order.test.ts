@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
 import { EntrySet } from "../src/leases/entry-set.ts";
-import { inKeyOrder } from "../src/leases/key-order.ts";
+import { inKeyOrder } from "../src/calls/key-order.ts";
 import { KeyValueState } from "../src/memory/key-value-state.ts";
 
 test("the keys of a lease come in order, whether they are few or many among the others", () => {

@@ -1,7 +1,7 @@
 import { ByteWriter } from "@synod/wire";
 import fc from "fast-check";
 import { expect, test, vi } from "vitest";
-import { readSnapshot } from "../src/format/snapshot.ts";
+import { readSnapshot } from "../src/snapshot.ts";
 import { StoredEntries } from "../src/memory/stored-entries.ts";
 import { KeyValueState } from "../src/memory/key-value-state.ts";
 

@@ -5,7 +5,7 @@ import { casesOf, exhibits, filmSteps, limitsOf, smallBasic, SmallRun, type Targ
 import * as Effect from "effect/Effect";
 import * as Fiber from "effect/Fiber";
 import type { Pool } from "../src/check/pool.ts";
-import { exploreOn } from "../src/explore/explore.ts";
+import { exploreOn } from "../src/explore-command/explore.ts";
 import { explore, exploreCluster, type ExploreTask } from "../src/explore/task.ts";
 import { StateReader } from "../src/explore/state-text.ts";
 import { expect, onTestFinished, test, vi } from "vitest";

@@ -2,7 +2,7 @@
  * The protocols that run in the world, and one run of any of them.
  */
 import { checkOptions, type RunOptions } from "./run/options.ts";
-import { newHostedProtocol } from "./machines/drawn.ts";
+import { newHostedProtocol } from "./hosted-protocol.ts";
 import { newBasicProtocol } from "./protocols/basic/basic.ts";
 import { newByzantineProtocol } from "./protocols/byzantine/byzantine.ts";
 import { newDerechoProtocol } from "./protocols/derecho/derecho.ts";

@@ -19,7 +19,7 @@ import { markBegun } from "../recover/mark-begun.ts";
 import { warnOfOtherOwners } from "../recover/other-owner.ts";
 import { showKept, showNext, showPlan } from "../recover/report.ts";
 import { targetFlags, targetOf } from "../recover/target-flags.ts";
-import { writeBackup } from "../remote/write-backup.ts";
+import { writeBackup } from "../connection/write-backup.ts";
 import { timeFlag } from "../time-flag.ts";
 import { configOf, laterFolders, source, showPoint, working } from "./reading.ts";
 

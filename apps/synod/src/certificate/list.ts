@@ -6,7 +6,7 @@ import type { X509Certificate } from "node:crypto";
 import { failWith } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
 import { folderOfCluster } from "../node/cluster-folder.ts";
-import { place } from "../remote/reach.ts";
+import { place } from "../connection/reach.ts";
 import { askNodes, type NodeReport } from "./reports.ts";
 
 export const listCommand = Command.make(

@@ -11,7 +11,7 @@ import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
 import type { X509Certificate } from "node:crypto";
 import { join } from "node:path";
-import { connectWith, reach, settingsOf, type Place } from "../remote/reach.ts";
+import { connectWith, reach, settingsOf, type Place } from "../connection/reach.ts";
 
 export interface NodeReport {
   readonly node: number;

@@ -13,7 +13,7 @@ import { createPublicKey, type X509Certificate } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { folderOfCluster } from "../node/cluster-folder.ts";
-import { place } from "../remote/reach.ts";
+import { place } from "../connection/reach.ts";
 import { lockAuthority } from "./authority-lock.ts";
 import { askNodes, holderOf, unionOf, type Reports } from "./reports.ts";
 

@@ -9,7 +9,7 @@ import { X509Certificate } from "node:crypto";
 import { failWith, ProgramError } from "@synod/cli/failure";
 import { shellWord } from "@synod/cli/output";
 import { folderOfCluster, shown } from "../node/cluster-folder.ts";
-import { place, type Place } from "../remote/reach.ts";
+import { place, type Place } from "../connection/reach.ts";
 import { lockAuthority } from "./authority-lock.ts";
 import { askNodes, reportsOf, type Reports } from "./reports.ts";
 

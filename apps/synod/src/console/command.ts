@@ -5,7 +5,7 @@ import * as Flag from "effect/cli/Flag";
 import { wholeNumber } from "@synod/cli/command-line";
 import { attempt, failWith } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
-import { connectWith, place, settingsOf } from "../remote/reach.ts";
+import { connectWith, place, settingsOf } from "../connection/reach.ts";
 import { openConsole } from "./open.ts";
 import { remoteSource } from "./source.ts";
 

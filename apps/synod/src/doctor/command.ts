@@ -8,7 +8,7 @@ import { certificateFaultOf } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { connectWith, place, refuse, settingsOf, type Place } from "../remote/reach.ts";
+import { connectWith, place, refuse, settingsOf, type Place } from "../connection/reach.ts";
 import { diagnose, type Diagnosis } from "./diagnose.ts";
 import { examine } from "./examine.ts";
 import { named, problemKinds, type Problem } from "./findings.ts";

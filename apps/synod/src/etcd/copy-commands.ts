@@ -32,8 +32,8 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
-import { place, reach, type Place } from "../remote/reach.ts";
-import { writeBackup } from "../remote/write-backup.ts";
+import { place, reach, type Place } from "../connection/reach.ts";
+import { writeBackup } from "../connection/write-backup.ts";
 import { endpointsOf } from "./endpoints.ts";
 
 /** The flags for connecting to an etcd. */

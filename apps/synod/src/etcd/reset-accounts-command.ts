@@ -9,7 +9,7 @@ import { plainFlag } from "@synod/cli/command-line";
 import { attempt, failWith, ProgramError } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
 import { pathFlag } from "@synod/cli/path-flag";
-import { place, reach, type Place } from "../remote/reach.ts";
+import { place, reach, type Place } from "../connection/reach.ts";
 
 type Asked = Place & {
   readonly passwordFile: Option.Option<string>;

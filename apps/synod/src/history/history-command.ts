@@ -9,7 +9,7 @@ import * as Effect from "effect/Effect";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { explained, following, place, reach, type Place } from "../remote/reach.ts";
+import { explained, following, place, reach, type Place } from "../connection/reach.ts";
 import { showTime } from "../time-flag.ts";
 import { readHistory, timeOf, type KeyHistory } from "./key-history.ts";
 import { marksOf } from "./past.ts";

@@ -9,7 +9,7 @@ import * as Schema from "effect/Schema";
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
-import { writeBackup } from "../remote/write-backup.ts";
+import { writeBackup } from "../connection/write-backup.ts";
 import { batchesOf } from "./apply-plan.ts";
 import type { RestorePlan, Step } from "./restore-plan.ts";
 

@@ -18,7 +18,7 @@ import * as Flag from "effect/cli/Flag";
 import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
 import { createInterface } from "node:readline";
-import { explained, place, reach, refuse, type Place } from "../remote/reach.ts";
+import { explained, place, reach, refuse, type Place } from "../connection/reach.ts";
 import { timeFlag } from "../time-flag.ts";
 import { applyPlan, batchesOf, type Outcome } from "./apply-plan.ts";
 import { backupFlags, fromBackup, originOf, type AskedBackup } from "./backup-source.ts";

@@ -13,8 +13,8 @@ import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { typedFlags } from "../node/flags.ts";
-import { cancellable } from "../remote/cancellable.ts";
-import { place, reach, type Place } from "../remote/reach.ts";
+import { cancellable } from "../connection/cancellable.ts";
+import { place, reach, type Place } from "../connection/reach.ts";
 import { commandLinesWith, showData, type CommandLine } from "./text.ts";
 
 /** Every other failure has the exit code 1. */

@@ -8,7 +8,7 @@ import * as Flag from "effect/cli/Flag";
 import { hostname } from "node:os";
 import { wholeNumber } from "@synod/cli/command-line";
 import { CommandFailed, failWith, ProgramError } from "@synod/cli/failure";
-import { place, reach, type Place } from "../remote/reach.ts";
+import { place, reach, type Place } from "../connection/reach.ts";
 import { interruptOnFatalSignals, runHeld } from "./run-held.ts";
 
 interface Asked extends Place {

@@ -30,9 +30,9 @@ import {
 } from "@synod/client/internal/prompt";
 import type { PromptCommands } from "../shell/services.ts";
 import { openTerminal } from "../shell/terminal.ts";
-import { cancellable } from "./cancellable.ts";
+import { cancellable } from "../connection/cancellable.ts";
 import { messagesCommand } from "./messages.ts";
-import { explained, place, reach, refuse, type Place } from "./reach.ts";
+import { explained, place, reach, refuse, type Place } from "../connection/reach.ts";
 import { readLastWord } from "./standard-input.ts";
 import { clusterVerbs } from "./verbs.ts";
 import { watchCommand } from "./watch.ts";

@@ -11,7 +11,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { json, wholeNumber, wholeWord } from "@synod/cli/command-line";
 import { print } from "@synod/cli/output";
-import { following, place, reach, type Place } from "./reach.ts";
+import { following, place, reach, type Place } from "../connection/reach.ts";
 
 interface Asked extends Place {
   readonly node: Option.Option<number>;

@@ -17,7 +17,7 @@ import {
 } from "@synod/client/internal/prompt";
 import * as Effect from "effect/Effect";
 import { resolve } from "node:path";
-import { writeBackup } from "./write-backup.ts";
+import { writeBackup } from "../connection/write-backup.ts";
 
 export const clusterVerbs: Readonly<Record<string, Verb<RemoteCluster>>> = {
   ...statusVerbs,

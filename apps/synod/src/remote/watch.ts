@@ -12,7 +12,7 @@ import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { explained, following, place, reach, type Place } from "./reach.ts";
+import { explained, following, place, reach, type Place } from "../connection/reach.ts";
 
 interface Asked extends Place {
   readonly prefix: string;

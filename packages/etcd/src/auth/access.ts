@@ -2,7 +2,7 @@
 import type { X509Certificate } from "node:crypto";
 import { etcdError, GrpcError } from "../errors.ts";
 import type { Call } from "../server/method.ts";
-import { asked, optionsOf } from "../services/asking.ts";
+import { asked, optionsOf } from "../server/asking.ts";
 import { isRefusal, type ReadOptions, type Store } from "../store.ts";
 import { findUser, type Accounts } from "./accounts.ts";
 import { Caller, type Permission } from "./caller.ts";

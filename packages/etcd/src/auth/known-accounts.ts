@@ -2,7 +2,7 @@
 import { NotPermitted } from "@synod/calls/internal";
 import { setTimeout } from "node:timers/promises";
 import { codes, etcdError, GrpcError } from "../errors.ts";
-import { throwGrpcError } from "../services/asking.ts";
+import { throwGrpcError } from "../server/asking.ts";
 import type { ReadAccounts, ReadOptions, Store } from "../store.ts";
 import { decodeAccounts, encodeAccounts } from "./accounts-format.ts";
 import { noAccounts, type Accounts } from "./accounts.ts";

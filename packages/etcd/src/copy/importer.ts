@@ -8,7 +8,7 @@ import { open, type FileHandle } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { merge, type Accounts, type User } from "../auth/accounts.ts";
 import { KnownAccounts } from "../auth/known-accounts.ts";
-import { requireAllWrites } from "../data-folder/require-all-writes.ts";
+import { requireAllWrites } from "./data-folder/require-all-writes.ts";
 import { verifyChecksum } from "../snapshot/checksum.ts";
 import { EtcdSnapshot } from "../snapshot/read-snapshot.ts";
 import { endedLease, pagesOf } from "../snapshot/read-store.ts";

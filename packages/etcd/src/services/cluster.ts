@@ -15,7 +15,7 @@ import {
 } from "../messages/cluster.ts";
 import type { Draft } from "../protobuf/message.ts";
 import { unary, type Call, type Method } from "../server/method.ts";
-import { asked, requireWanted } from "./asking.ts";
+import { asked, requireWanted } from "../server/asking.ts";
 import type { Administration, Context, MemberView } from "./context.ts";
 
 const path = "/etcdserverpb.Cluster";

@@ -6,7 +6,7 @@ import type { Draft } from "../protobuf/message.ts";
 import type { Call } from "../server/method.ts";
 import type { Store } from "../store.ts";
 import { Feed } from "../watch/feed.ts";
-import { asked, optionsOf } from "./asking.ts";
+import { asked, optionsOf } from "../server/asking.ts";
 import { Leader } from "./leader.ts";
 import { Term } from "./term.ts";
 

@@ -19,7 +19,7 @@ import { scheduler } from "../scheduler.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
 import { largeTransferBytes } from "../transfers.ts";
-import { asked, optionsOf } from "./asking.ts";
+import { asked, optionsOf } from "../server/asking.ts";
 import type { Context } from "./context.ts";
 import { keyValueOf } from "./conversions.ts";
 import { queueOf, requireKey, takeTurn } from "./turns.ts";

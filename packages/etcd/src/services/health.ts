@@ -1,7 +1,7 @@
 /** The answers to probes: whether this member answers, and whether the cluster does. */
 import { codes, GrpcError } from "../errors.ts";
 import { etcdVersion, storageVersion } from "./maintenance.ts";
-import { asked } from "./asking.ts";
+import { asked } from "../server/asking.ts";
 import type { Context, ClusterView } from "./context.ts";
 import { failureOf, stateOf } from "./member-state.ts";
 import type { Page } from "../server/gateway.ts";

@@ -30,7 +30,7 @@ import type { Draft } from "../protobuf/message.ts";
 import { finiteStream, unary, type Call, type Method } from "../server/method.ts";
 import { firstOf } from "../server/requests.ts";
 import type { ReadOptions } from "../store.ts";
-import { asked, optionsOf, readOptionsOf, throwGrpcError } from "./asking.ts";
+import { asked, optionsOf, readOptionsOf, throwGrpcError } from "../server/asking.ts";
 import type { Context } from "./context.ts";
 import { deleteOf, keyValueOf, keyValuesOf, putOf, rangeOf, transactionOf } from "./conversions.ts";
 import { isHealthCheck, requireHealth } from "./health.ts";

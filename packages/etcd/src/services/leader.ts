@@ -7,7 +7,7 @@ import { performance } from "node:perf_hooks";
 import { clearInterval, setInterval } from "node:timers";
 import { etcdError, type GrpcError } from "../errors.ts";
 import { after, type Call, type Method } from "../server/method.ts";
-import { longestMs } from "./asking.ts";
+import { longestMs } from "../server/asking.ts";
 import { within } from "./within.ts";
 
 /** How long a result is valid, and how often it is checked for streams, in milliseconds: etcd's election timeout. */

@@ -19,7 +19,7 @@ import {
 import type { Message } from "../protobuf/message.ts";
 import { answerInOrder } from "../server/in-order.ts";
 import { stream, unary, type Call, type Method } from "../server/method.ts";
-import { asked, grpcErrorOf, optionsOf, requireWanted } from "./asking.ts";
+import { asked, grpcErrorOf, optionsOf, requireWanted } from "../server/asking.ts";
 import type { Context } from "./context.ts";
 import { RenewalBatches } from "./renewal-batches.ts";
 

@@ -4,9 +4,9 @@ import { type RangeReply, type RangeRequest, readerOrderOf, SortedRecords, type 
 import { scheduler } from "../scheduler.ts";
 import type { Call } from "../server/method.ts";
 import type { ReadOptions, Store } from "../store.ts";
-import { cancelled } from "./asking.ts";
+import { cancelled } from "../server/asking.ts";
 import type { Context } from "./context.ts";
-import { encodeRecords } from "./encode-records.ts";
+import { encodeRecords } from "../messages/encode-records.ts";
 
 export interface ListReceiver {
   /** The list is read from its beginning. That happens again if its revision is compacted meanwhile. */

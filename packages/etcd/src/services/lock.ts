@@ -2,7 +2,7 @@
 import { codes, GrpcError } from "../errors.ts";
 import { LockRequest, LockResponse, UnlockRequest, UnlockResponse } from "../messages/lease.ts";
 import { unary, type Method } from "../server/method.ts";
-import { asked, optionsOf } from "./asking.ts";
+import { asked, optionsOf } from "../server/asking.ts";
 import type { Context } from "./context.ts";
 import { requireKey, takeTurn } from "./turns.ts";
 

@@ -23,7 +23,7 @@ import { finiteStream, unary, type Call, type Method } from "../server/method.ts
 import { encodedPagesOf } from "../snapshot/encoded-keys.ts";
 import { snapshotOf } from "../snapshot/take-snapshot.ts";
 import { scheduler } from "../scheduler.ts";
-import { asked, optionsOf } from "./asking.ts";
+import { asked, optionsOf } from "../server/asking.ts";
 import type { Context } from "./context.ts";
 import { administrationOf } from "./cluster.ts";
 import { failureOf, stateFor, stateOf } from "./member-state.ts";

@@ -3,7 +3,7 @@ import type { StoreStatus } from "@synod/store/internal";
 import { codes } from "../errors.ts";
 import type { Call } from "../server/method.ts";
 import type { ReadOptions } from "../store.ts";
-import { grpcErrorOf } from "./asking.ts";
+import { grpcErrorOf } from "../server/asking.ts";
 import type { AlarmView, Context, ClusterView } from "./context.ts";
 import { within } from "./within.ts";
 

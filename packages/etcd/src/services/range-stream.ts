@@ -5,7 +5,7 @@ import { alreadyEncoded, encode } from "../protobuf/encode.ts";
 import type { Draft, Message } from "../protobuf/message.ts";
 import { split } from "../protobuf/split.ts";
 import type { Call, Send } from "../server/method.ts";
-import { readOptionsOf } from "./asking.ts";
+import { readOptionsOf } from "../server/asking.ts";
 import type { Context } from "./context.ts";
 import { rangeOf } from "./conversions.ts";
 import { readList, type ListReceiver } from "./lists.ts";

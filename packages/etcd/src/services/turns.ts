@@ -7,7 +7,7 @@ import { clearTimeout, setTimeout } from "node:timers";
 import { abortSignalOf } from "../close-signal.ts";
 import { codes, etcdError, GrpcError } from "../errors.ts";
 import { maxTimerMs, type Call } from "../server/method.ts";
-import { asked, cancelled, optionsOf, requireWanted } from "./asking.ts";
+import { asked, cancelled, optionsOf, requireWanted } from "../server/asking.ts";
 import type { Context } from "./context.ts";
 import { unpooled } from "../unpooled.ts";
 

@@ -15,8 +15,8 @@ import type { Requests } from "../server/requests.ts";
 import { isOpen } from "../ranges.ts";
 import { isRefusal } from "../store.ts";
 import type { Feed } from "../watch/feed.ts";
-import { Watcher, type WatchId } from "../watch/watcher.ts";
-import { asked, grpcErrorOf, readOptionsOf } from "./asking.ts";
+import { Watcher, type WatchId } from "./watcher.ts";
+import { asked, grpcErrorOf, readOptionsOf } from "../server/asking.ts";
 import { keyRange } from "./conversions.ts";
 import type { Context } from "./context.ts";
 

@@ -1,6 +1,6 @@
 /** Reads a whole store as etcd's messages `KeyValue`, for snapshots and hashes. */
 import type { EncodedRecords } from "@synod/store/internal";
-import { putFields, recordSize } from "../services/encode-records.ts";
+import { putFields, recordSize } from "../messages/encode-records.ts";
 import type { ReadOptions, Store } from "../store.ts";
 
 export interface EncodedKeys {

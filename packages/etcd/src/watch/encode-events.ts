@@ -1,6 +1,6 @@
 /** Encodes changes as the field `events` of a `WatchResponse`. */
 import { type KeyChange, type RevisionChanges, RecordInReply } from "@synod/store/internal";
-import { bytesSize, putNumber, putRecord, recordSize } from "../services/encode-records.ts";
+import { bytesSize, putNumber, putRecord, recordSize } from "../messages/encode-records.ts";
 
 /** What a watch wants of the changes in its range. */
 export interface EventFilter {

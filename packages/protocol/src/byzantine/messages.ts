@@ -57,8 +57,8 @@
 import type { Ballot } from "../ballot.ts";
 import { layouts } from "../layout.ts";
 import { namedValueLayout, type Payload, type Wanted } from "../named-values.ts";
-import { catchUpLayout, type CatchUp, type CatchUpMessage, type Chosen } from "../replication/messages.ts";
-import type { FetchSnapshot, Slot, SnapshotPart, Trim } from "../replication/messages.ts";
+import { catchUpLayout, type CatchUp, type CatchUpMessage, type Chosen } from "../log-messages.ts";
+import type { FetchSnapshot, Slot, SnapshotPart, Trim } from "../log-messages.ts";
 import { serviceLayout, type Overloaded, type Request, type Response, type ServiceMessage } from "../service.ts";
 import type { Value } from "../value.ts";
 

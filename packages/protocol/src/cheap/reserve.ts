@@ -11,7 +11,7 @@ import { timeoutOf } from "../limits.ts";
 import type { Change } from "../reconfiguration/change.ts";
 import type { Membership, Memberships } from "../reconfiguration/memberships.ts";
 import type { ChangeRefusal } from "../reconfiguration/messages.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Configuration } from "../multi/configuration.ts";
 import type { LastingKnowledge } from "../multi/lasting-knowledge.ts";
 import type { Relief, Roster, WantedChange } from "../multi/roster.ts";

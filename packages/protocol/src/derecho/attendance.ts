@@ -4,7 +4,7 @@
  * member only has to join again.
  */
 import type { Timing } from "../limits.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Place, View } from "./messages.ts";
 import { majorityOf, rankOf } from "./turns.ts";
 

@@ -1,6 +1,6 @@
 /** Checks log entries that are read from stable storage. */
 import { asLogged } from "../logged.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Entry, Message } from "./messages.ts";
 
 /** Returns a message from the log as an entry. @throws TypeError for a kind of message that is never logged */

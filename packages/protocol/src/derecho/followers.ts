@@ -4,7 +4,7 @@
  */
 import type { Address } from "../address.ts";
 import type { Bounds } from "../limits.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Value } from "../value.ts";
 import type { Output } from "./delivery.ts";
 import type { Holdings } from "./holdings.ts";

@@ -1,6 +1,6 @@
 /** The values that a member holds after its last snapshot, without a gap. */
 import type { Bounds } from "../limits.ts";
-import type { Chosen, Slot } from "../replication/messages.ts";
+import type { Chosen, Slot } from "../log-messages.ts";
 import type { Value } from "../value.ts";
 import type { Held } from "./messages.ts";
 

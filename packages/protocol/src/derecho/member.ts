@@ -6,7 +6,7 @@ import { addressOf, nodeOf, type Address } from "../address.ts";
 import type { Random, RoleMachine, RoleStatus } from "../output.ts";
 import { CatchingUp } from "../replication/catching-up.ts";
 import type { ReplicatedLearner } from "../replication/delivery.ts";
-import type { Chosen, Slot, SnapshotPart } from "../replication/messages.ts";
+import type { Chosen, Slot, SnapshotPart } from "../log-messages.ts";
 import type { Origin } from "../leader/queue.ts";
 import type { Request } from "../service.ts";
 import { noOp, type Value } from "../value.ts";

@@ -26,7 +26,7 @@
  */
 import type { Ballot } from "../ballot.ts";
 import { layouts } from "../layout.ts";
-import { catchUpLayout, type CatchUpMessage, type Slot, type Trim } from "../replication/messages.ts";
+import { catchUpLayout, type CatchUpMessage, type Slot, type Trim } from "../log-messages.ts";
 import { serviceLayout, type NoQuorum, type Overloaded, type Redirect, type ServiceMessage } from "../service.ts";
 import type { Value } from "../value.ts";
 

@@ -4,7 +4,7 @@
  */
 import { addressOf, nodeOf, type Address } from "../address.ts";
 import type { Random } from "../output.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Value } from "../value.ts";
 import { Attendance } from "./attendance.ts";
 import type { Configuration } from "./configuration.ts";

@@ -1,7 +1,7 @@
 /**
  * The views in which slots were delivered, as far as a member knows them. A member that was away may have missed views.
  */
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { View } from "./messages.ts";
 
 interface Known {

@@ -1,5 +1,5 @@
 /** Repeats lost messages. Each member repeats its own. */
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Value } from "../value.ts";
 import type { Output } from "./delivery.ts";
 import type { Holdings } from "./holdings.ts";

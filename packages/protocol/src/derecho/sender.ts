@@ -1,7 +1,7 @@
 /** The messages of a member: requests that wait for its next turns, and messages that not all members hold yet. */
 import type { Bounds } from "../limits.ts";
 import { RequestQueue, type Batch, type Origin } from "../leader/queue.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import { noOp, type Value } from "../value.ts";
 import type { Multicast, View } from "./messages.ts";
 import { isPlain } from "./plain-messages.ts";

@@ -4,7 +4,7 @@
  * row only grows. So a condition that is true once stays true, in whatever order updates arrive.
  */
 import type { Ballot } from "../ballot.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Place, Row, View } from "./messages.ts";
 import { isPlace, majorityOf, rankOf } from "./turns.ts";
 

@@ -2,7 +2,7 @@
  * Which member a slot belongs to. The members of a view send in turns, in the order of the view, so each message has
  * its place in the common order before any agreement (`derecho_sst.hpp`: `seq_num`).
  */
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Place, View } from "./messages.ts";
 
 /** The place of a node in the order of a view, from 0; -1 when it is not a member. */

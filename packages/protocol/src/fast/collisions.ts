@@ -5,7 +5,7 @@
  * so it is chosen.
  */
 import type { Ballot } from "../ballot.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Value } from "../value.ts";
 import { recoversItself } from "./ballots.ts";
 import type { FastQuorums } from "./quorums.ts";

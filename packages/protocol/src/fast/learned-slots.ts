@@ -4,7 +4,7 @@
  * contains them. Other nodes may be unable to report them, because other learners may not have received enough votes.
  */
 import { limits } from "../limits.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Learned, LearnedValue } from "./messages.ts";
 
 /** The values learned for slots from `from` on, as many as fit into an answer. The acceptor asks for the rest. */

@@ -29,14 +29,14 @@
  *                            acceptor -> leader, learners : Accepted
  *                            learner  -> client       : Response
  *
- *     a learner is behind    as in every log: see `replication/messages.ts`
+ *     a learner is behind    as in every log: see `log-messages.ts`
  */
 import type { Ballot } from "../ballot.ts";
 import { layouts } from "../layout.ts";
 import { electionLayout, type ElectionMessage, type Prepare, type Probe, type ProbeReply } from "../leader/messages.ts";
 import type { Promised, Rejected, SlotProposal } from "../leader/messages.ts";
-import { catchUpLayout, type CatchUp, type CatchUpMessage, type Chosen } from "../replication/messages.ts";
-import type { FetchSnapshot, Slot, SnapshotPart, Trim } from "../replication/messages.ts";
+import { catchUpLayout, type CatchUp, type CatchUpMessage, type Chosen } from "../log-messages.ts";
+import type { FetchSnapshot, Slot, SnapshotPart, Trim } from "../log-messages.ts";
 import { serviceLayout, type Request, type ServiceMessage } from "../service.ts";
 import type { Value } from "../value.ts";
 

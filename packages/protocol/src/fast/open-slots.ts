@@ -3,7 +3,7 @@
  * proposals.
  */
 import type { Ballot } from "../ballot.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import { sameValue, type Value } from "../value.ts";
 import type { FastQuorums } from "./quorums.ts";
 import { Tally } from "./tally.ts";

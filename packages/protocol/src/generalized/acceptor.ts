@@ -11,7 +11,7 @@ import { ballotOwner, noBallot, type Ballot } from "../ballot.ts";
 import type { RoleMachine, RoleStatus } from "../output.ts";
 import { noAcceptors, outlivesLosses, withAcceptor } from "../quorum.ts";
 import { LogKeeper } from "../replication/log-keeper.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Value } from "../value.ts";
 import { CommandSet } from "./command-set.ts";
 import type { Configuration } from "./configuration.ts";

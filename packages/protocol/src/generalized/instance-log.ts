@@ -1,7 +1,7 @@
 /** The histories that an acceptor has accepted in each instance, and the instances that are known to be closed. */
 import { noBallot, type Ballot } from "../ballot.ts";
 import type { KeptLog } from "../replication/log-keeper.ts";
-import type { Chosen, Slot } from "../replication/messages.ts";
+import type { Chosen, Slot } from "../log-messages.ts";
 import type { Value } from "../value.ts";
 import { CommandSet } from "./command-set.ts";
 import type { HistoryBounds } from "./configuration.ts";

@@ -4,7 +4,7 @@
  */
 import { noBallot, type Ballot } from "../ballot.ts";
 import { noAcceptors, withAcceptor, type AcceptorSet, type QuorumSystem } from "../quorum.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Value } from "../value.ts";
 import { agreedUpon, chosenIn, haveCollided } from "./chosen.ts";
 import { CommandHistory } from "./command-history.ts";

@@ -8,7 +8,7 @@ import { addressOf, type Address } from "../address.ts";
 import type { Ballot } from "../ballot.ts";
 import { Attendance } from "../leader/attendance.ts";
 import { hasAcceptor, isPhase2Quorum, shortageOf, type Shortage } from "../quorum.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import { noOp, type Value } from "../value.ts";
 import type { CommandHistory } from "./command-history.ts";
 import { mostBytes, openBytes, type Configuration } from "./configuration.ts";

@@ -12,7 +12,7 @@ import type { RoleMachine, RoleStatus } from "../output.ts";
 import { CatchingUp } from "../replication/catching-up.ts";
 import type { ReplicatedLearner } from "../replication/delivery.ts";
 import { LearnerWithoutLog } from "../replication/learner-without-log.ts";
-import type { CatchUp, Chosen, FetchSnapshot, Slot } from "../replication/messages.ts";
+import type { CatchUp, Chosen, FetchSnapshot, Slot } from "../log-messages.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
 import { Instance } from "./instance.ts";

@@ -34,16 +34,16 @@
  *                            learner  -> leader       : Inquire           which may reach a quorum when the learner does not
  *                            leader   -> learner      : Learned
  *
- *     a learner behind       as in `replication/messages.ts`: complete instances from logs, or a snapshot
+ *     a learner behind       as in `log-messages.ts`: complete instances from logs, or a snapshot
  */
 import type { Ballot } from "../ballot.ts";
 import { layouts } from "../layout.ts";
 import type { Probe, ProbeReply } from "../leader/messages.ts";
-import { catchUpLayout, type CatchUpMessage, type Slot } from "../replication/messages.ts";
+import { catchUpLayout, type CatchUpMessage, type Slot } from "../log-messages.ts";
 import { serviceLayout, type ServiceMessage } from "../service.ts";
 import type { Value } from "../value.ts";
 
-export type { CatchUp, Chosen, FetchSnapshot, Slot, SnapshotPart, Trim } from "../replication/messages.ts";
+export type { CatchUp, Chosen, FetchSnapshot, Slot, SnapshotPart, Trim } from "../log-messages.ts";
 export type { NoQuorum, Overloaded, Redirect, Request, Response } from "../service.ts";
 
 /** Commands in one of the orders that a history allows. An empty command is a checkpoint. */

@@ -3,7 +3,7 @@
  * it is better that the leader orders commands for a while (*Generalized Consensus and Paxos*, Lamport 2005: classic
  * ballots).
  */
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { FallBack } from "./configuration.ts";
 
 export class PaceKeeper {

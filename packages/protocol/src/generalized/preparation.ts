@@ -3,7 +3,7 @@
  */
 import { noBallot } from "../ballot.ts";
 import { hasAcceptor, noAcceptors, withAcceptor, type AcceptorSet, type QuorumSystem } from "../quorum.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Value } from "../value.ts";
 import { provedSafe } from "./chosen.ts";
 import type { CommandHistory } from "./command-history.ts";

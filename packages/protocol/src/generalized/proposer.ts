@@ -10,7 +10,7 @@ import { Election } from "../leader/election.ts";
 import type { ProbeReply } from "../leader/messages.ts";
 import type { Random, RoleMachine, RoleStatus } from "../output.ts";
 import { isPhase1Quorum, type Shortage } from "../quorum.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Delivery, Output } from "./delivery.ts";
 import type { Interference } from "./interference.ts";

@@ -5,7 +5,7 @@
 import { timeoutOf, type Timing } from "../limits.ts";
 import { isPhase2Quorum, noAcceptors, withAcceptor, type AcceptorSet } from "../quorum.ts";
 import type { Membership } from "../reconfiguration/memberships.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 
 export class Attendance {
   /** The election time. */

@@ -9,7 +9,7 @@
  */
 import type { Ballot } from "../ballot.ts";
 import type { LayoutsOf } from "../layout.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Value } from "../value.ts";
 
 /** Phase 1a, once for every slot from `from` on (*Paxos Made Simple* §3). */

@@ -3,7 +3,7 @@
  */
 import { nodeOf, type Address } from "../address.ts";
 import { noAcceptors, withAcceptor, type AcceptorSet } from "../quorum.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import { noOp, valueToPropose, type Proposal, type Value } from "../value.ts";
 import type { Promised } from "./messages.ts";
 

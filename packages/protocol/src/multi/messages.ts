@@ -45,8 +45,8 @@ import { layouts } from "../layout.ts";
 import { electionLayout, type Prepare, type Probe, type ProbeReply as Reply } from "../leader/messages.ts";
 import type { Promised as Promise1b, Rejected, SlotProposal } from "../leader/messages.ts";
 import { reconfigurationLayout, type ReconfigurationMessage } from "../reconfiguration/messages.ts";
-import { catchUpLayout, type CatchUp, type Chosen, type FetchSnapshot } from "../replication/messages.ts";
-import type { Slot, SnapshotPart, Trim as SlotTrim } from "../replication/messages.ts";
+import { catchUpLayout, type CatchUp, type Chosen, type FetchSnapshot } from "../log-messages.ts";
+import type { Slot, SnapshotPart, Trim as SlotTrim } from "../log-messages.ts";
 import { serviceLayout, type NoQuorum, type Overloaded, type Read, type Redirect } from "../service.ts";
 import type { Request, Response, StaleRead } from "../service.ts";
 

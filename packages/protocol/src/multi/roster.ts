@@ -6,7 +6,7 @@ import type { Address } from "../address.ts";
 import { changed, type Change } from "../reconfiguration/change.ts";
 import type { Membership, Memberships } from "../reconfiguration/memberships.ts";
 import type { ChangeRefusal } from "../reconfiguration/messages.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Output } from "./delivery.ts";
 import type { LastingKnowledge } from "./lasting-knowledge.ts";
 

@@ -18,7 +18,7 @@ import {
   type AcceptorSet,
   type QuorumSystem,
 } from "../quorum.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 import type { Value } from "../value.ts";
 
 export interface Membership {

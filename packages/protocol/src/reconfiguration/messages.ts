@@ -18,7 +18,7 @@
  */
 import type { Ballot } from "../ballot.ts";
 import type { LayoutsOf } from "../layout.ts";
-import type { Slot } from "../replication/messages.ts";
+import type { Slot } from "../log-messages.ts";
 
 /** Requests a change. If the change has already been made, the answer is the same as after making it. */
 export interface Reconfigure {

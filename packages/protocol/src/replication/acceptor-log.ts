@@ -4,7 +4,7 @@ import { keptBytes } from "../kept-bytes.ts";
 import type { Promised, SlotProposal } from "../leader/messages.ts";
 import type { Bounds } from "../limits.ts";
 import type { Value } from "../value.ts";
-import type { Chosen, Slot } from "./messages.ts";
+import type { Chosen, Slot } from "../log-messages.ts";
 
 interface AcceptedProposal {
   readonly ballot: Ballot;

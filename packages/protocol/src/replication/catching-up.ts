@@ -7,7 +7,7 @@ import type { Timing } from "../limits.ts";
 import type { Envelope, RoleStatus } from "../output.ts";
 import { isLargePage } from "./acceptor-log.ts";
 import { FetchedSnapshot, type FetchOutput } from "./fetched-snapshot.ts";
-import type { CatchUp, Chosen, FetchSnapshot, Slot, SnapshotPart } from "./messages.ts";
+import type { CatchUp, Chosen, FetchSnapshot, Slot, SnapshotPart } from "../log-messages.ts";
 
 /** The parts of the configuration that this class needs. */
 export interface Sources {

@@ -6,7 +6,7 @@ import type { Address } from "../address.ts";
 import type { Output } from "../output.ts";
 import type { Memberships } from "../reconfiguration/memberships.ts";
 import type { Value } from "../value.ts";
-import type { Slot } from "./messages.ts";
+import type { Slot } from "../log-messages.ts";
 
 /**
  * The value of the next slot, which the host applies. Each slot is delivered once, in order. An empty value is a no-op.

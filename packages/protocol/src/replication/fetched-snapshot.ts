@@ -6,7 +6,7 @@ import type { Address } from "../address.ts";
 import type { Timing } from "../limits.ts";
 import type { Envelope } from "../output.ts";
 import type { PartDelivery } from "./delivery.ts";
-import type { FetchSnapshot, Slot, SnapshotPart } from "./messages.ts";
+import type { FetchSnapshot, Slot, SnapshotPart } from "../log-messages.ts";
 
 /** The part of an output that this class fills. */
 export interface FetchOutput {

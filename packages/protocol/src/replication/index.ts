@@ -1,3 +1,3 @@
 export * from "./catching-up.ts";
 export * from "./delivery.ts";
-export * from "./messages.ts";
+export * from "../log-messages.ts";

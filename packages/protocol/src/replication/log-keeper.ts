@@ -7,7 +7,7 @@ import type { Bounds, Timing } from "../limits.ts";
 import type { Envelope } from "../output.ts";
 import { isLargePage, lastSlot } from "./acceptor-log.ts";
 import { mostPatience } from "./catching-up.ts";
-import type { CatchUp, Chosen, Slot, Trim } from "./messages.ts";
+import type { CatchUp, Chosen, Slot, Trim } from "../log-messages.ts";
 
 /**
  * The size of a page for the learner of the same node. Asking again costs it no round trip, and while it applies a page, an acceptor

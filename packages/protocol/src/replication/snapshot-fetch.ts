@@ -7,7 +7,7 @@ import { addressOf, nodeOf, type Address } from "../address.ts";
 import type { Timing } from "../limits.ts";
 import { sameValue } from "../value.ts";
 import type { Envelope } from "../output.ts";
-import type { FetchSnapshot, Slot, SnapshotPart } from "./messages.ts";
+import type { FetchSnapshot, Slot, SnapshotPart } from "../log-messages.ts";
 
 /** The part of an output that this class fills. */
 interface Output {

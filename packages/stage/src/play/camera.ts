@@ -5,7 +5,7 @@ import { nodeOf, showAddress } from "@synod/protocol";
 import type { Note, TracedMessage } from "../trace/trace.ts";
 import type { Move } from "./moves.ts";
 import { namesOf } from "./names.ts";
-import type { Chosen, Moment, QuorumSizes, Spectator, WatchedStage } from "./spectator.ts";
+import type { Chosen, Moment, QuorumSizes, Spectator, WatchedStage } from "../watching/spectator.ts";
 
 /** The effect of each move, for a note that begins with the name of its object. */
 const effects: Readonly<Record<Move["act"], string>> = {

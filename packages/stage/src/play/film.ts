@@ -13,7 +13,7 @@ import { twoFacedIn, type TwoFaced } from "./two-faced.ts";
 import type { Play } from "./moves.ts";
 import { halfCommitted, overwritten, twoValuesChosen } from "./rules.ts";
 import { stepsOf } from "./steps.ts";
-import { watch, type Moment, type QuorumSizes } from "./spectator.ts";
+import { watch, type Moment, type QuorumSizes } from "../watching/spectator.ts";
 import { castVotes, choicesOf, type TimedVote, type Choice } from "./votes.ts";
 
 export interface Film {

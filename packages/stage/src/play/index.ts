@@ -13,7 +13,7 @@ export { capital, nameOf, namesOf } from "./names.ts";
 export * from "./quorums.ts";
 export * from "./rules.ts";
 export * from "./sentences.ts";
-export * from "./spectator.ts";
+export * from "../watching/spectator.ts";
 export * from "./steps.ts";
 export * from "./take-along.ts";
 export * from "./tell.ts";

@@ -2,7 +2,7 @@
  * Short labels for the state of a role, such as locked, in doubt, committed, or lying.
  */
 import { liarsAt, type Film } from "./film.ts";
-import type { Seen } from "./spectator.ts";
+import type { Seen } from "../watching/spectator.ts";
 import { votesOf } from "./votes.ts";
 
 export interface Mark {

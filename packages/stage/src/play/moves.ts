@@ -2,7 +2,7 @@
  * The moves of a user: a decision about a message, a failure of a role, or a cut link. The scenario and its moves
  * determine a run completely.
  */
-import type { Blow, Fate } from "./spectator.ts";
+import type { Blow, Fate } from "../watching/spectator.ts";
 
 /** Each is made just before the unit of time `at`, counted from the creation of the stage. */
 export type Move =

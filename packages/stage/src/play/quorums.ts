@@ -5,7 +5,7 @@
 import type { TracedMessage } from "../trace/trace.ts";
 import { concludeFrom, type Acceptance, type Promises, type Reported } from "./conclusion.ts";
 import { liarsAt, type Film } from "./film.ts";
-import type { QuorumSizes } from "./spectator.ts";
+import type { QuorumSizes } from "../watching/spectator.ts";
 import { concludeVotes } from "./votes-on-transaction.ts";
 import { neededIn, votesOf, type Choice, type Vote } from "./votes.ts";
 

@@ -1,7 +1,7 @@
 /** The rules that every play must keep, and the reason why one was broken. */
 import type { Breach } from "./camera.ts";
 import type { Move, Play } from "./moves.ts";
-import type { Moment } from "./spectator.ts";
+import type { Moment } from "../watching/spectator.ts";
 import { namesOf } from "./names.ts";
 import type { Choice } from "./votes.ts";
 

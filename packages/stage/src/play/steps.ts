@@ -2,7 +2,7 @@
  * The moments at which something happens. The playground steps through these.
  */
 import type { Note, TracedMessage } from "../trace/trace.ts";
-import type { Moment } from "./spectator.ts";
+import type { Moment } from "../watching/spectator.ts";
 import { newsIn } from "./tell.ts";
 
 interface Course {

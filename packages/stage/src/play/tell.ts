@@ -4,7 +4,7 @@ import type { TracedMessage } from "../trace/trace.ts";
 import { factsOf, type Facts } from "./facts.ts";
 import { capital, nameOf, namesOf } from "./names.ts";
 import { sentenceOf, type Sentence } from "./sentences.ts";
-import type { Moment } from "./spectator.ts";
+import type { Moment } from "../watching/spectator.ts";
 
 /** Equal messages at the same time, with their sentence. */
 export interface Told {

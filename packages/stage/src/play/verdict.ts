@@ -2,7 +2,7 @@
 import { liarsAt, type Film } from "./film.ts";
 import type { Operation } from "./history.ts";
 import { endsOf } from "./rules.ts";
-import type { Moment, Seen } from "./spectator.ts";
+import type { Moment, Seen } from "../watching/spectator.ts";
 import { capital, namesOf } from "./names.ts";
 
 export interface Verdict {

@@ -3,7 +3,7 @@
  * ballot (Paxos Made Simple §2.1), even if no learner knows it, and even if a disk is lost later.
  */
 import { isFast } from "@synod/protocol/internal/fast";
-import type { Moment, QuorumSizes, Seen } from "./spectator.ts";
+import type { Moment, QuorumSizes, Seen } from "../watching/spectator.ts";
 
 /** A proposal that an acceptor has accepted. Ours is "vote", the paper's "accept". */
 export interface Vote {

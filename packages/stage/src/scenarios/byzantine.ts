@@ -1,6 +1,6 @@
 /** Scenarios of Byzantine Paxos with four nodes, one of which may lie. */
 import { nodeOf } from "@synod/protocol";
-import { lieOf } from "../play/lie.ts";
+import { lieOf } from "../watching/lie.ts";
 import type { Scenario } from "../trace/trace.ts";
 import { quickDigest } from "../simulated/digest.ts";
 import { byzantineScenario, type ByzantinePlay } from "./casts/byzantine.ts";

@@ -2,7 +2,7 @@
 import { limits } from "@synod/protocol";
 import { byteString, type ByteWriter } from "@synod/wire/internal";
 import { deadlineId, deadlineMs, isDeadline } from "../leases/deadlines.ts";
-import { refuseEarlierHolder } from "../migrations/earlier-locks.ts";
+import { refuseEarlierHolder } from "./earlier-locks.ts";
 import { absent } from "../memory/key-table.ts";
 import { tooLargeToStore } from "@synod/replica/internal";
 import { writeLeftOut } from "../format/paged-transactions.ts";

@@ -5,7 +5,7 @@ import { readIfAccounts } from "../format/if-accounts.ts";
 import { commandKind } from "../format/key-value.ts";
 import { readTransaction } from "../format/transactions.ts";
 import type { Transaction } from "../format/types.ts";
-import type { KeyCalls } from "../key-calls.ts";
+import type { KeyCalls } from "../calls/key-calls.ts";
 import type { Revisions } from "../revisions/revisions.ts";
 
 /** These commands do not name the parts that they write. */

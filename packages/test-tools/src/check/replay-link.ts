@@ -4,7 +4,7 @@ import { drawSequence, film, readLink, traceOf, type Film } from "@synod/stage/i
 import * as Effect from "effect/Effect";
 import { ProgramError, readInput, RuleBroken, type ReaderGone } from "@synod/cli/failure";
 import { replay, type ReplaySettings } from "./replay.ts";
-import { showSteps } from "../explore/show.ts";
+import { showSteps } from "./show-steps.ts";
 import { print } from "@synod/cli/output";
 
 export const replayLink = Effect.fnUntraced(function* (

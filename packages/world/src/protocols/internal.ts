@@ -10,4 +10,4 @@ export * from "./fast-byzantine/fast-byzantine.ts";
 export * from "./fast/fast.ts";
 export * from "./generalized/generalized.ts";
 export type { MultiReplicationOptions, MultiRole } from "./multi/multi.ts";
-export { newHostedProtocol } from "../machines/drawn.ts";
+export { newHostedProtocol } from "../hosted-protocol.ts";

@@ -5,7 +5,7 @@ import { majority, nodeOf, showAddress } from "@synod/protocol";
 import type { Address, Envelope, QuorumSystem, RoleMachine } from "@synod/protocol";
 import * as basic from "@synod/protocol/basic";
 import { PatchedRole, rewrite } from "../../patched-role.ts";
-import { asLie } from "../../play/lie.ts";
+import { asLie } from "../../watching/lie.ts";
 import { showValue } from "../../trace/show.ts";
 import { Stage, type Sent, type StageTimes } from "../../stage.ts";
 import type { Outcome, Scenario, Trace } from "../../trace/trace.ts";

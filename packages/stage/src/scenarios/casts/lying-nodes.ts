@@ -5,7 +5,7 @@
 import { nodeOf, roleOf, type Address, type Envelope, type ReplicaDelivery } from "@synod/protocol";
 import type { Request, Response, RoleMachine, SnapshotPart } from "@synod/protocol/internal";
 import { PatchedRole, rewrite } from "../../patched-role.ts";
-import { asLie } from "../../play/lie.ts";
+import { asLie } from "../../watching/lie.ts";
 import { showBytes } from "../../trace/show.ts";
 import type { Stage } from "../../stage.ts";
 import { acceptor, client, learner, proposer } from "./addresses.ts";

@@ -6,9 +6,9 @@ import type { DueCommand, DueHost, Recent } from "@synod/replica/internal";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
 import { commandKind } from "../format/key-value.ts";
 import { clockMargin, lockCalls, readTerms, writeLockReply, writePlaces, type PlaceTerms } from "../format/locks.ts";
-import { takeEarlierHolders } from "../migrations/earlier-locks.ts";
+import { takeEarlierHolders } from "../revisions/earlier-locks.ts";
 import type { Revisions } from "../revisions/revisions.ts";
-import { placeBytes, type Locks } from "./locks.ts";
+import { placeBytes, type Locks } from "../locks/locks.ts";
 
 /** What a long poll waits for. No key has this name, because keys consist of bytes. */
 const partOf = (name: string, id: number): string => `\u0103${id} ${name}`;

@@ -8,8 +8,8 @@ import { absent } from "../memory/key-table.ts";
 import type { KeyValueState } from "../memory/key-value-state.ts";
 import { boundsOf, isVersionWithin } from "../revisions/bounds.ts";
 import type { Revisions } from "../revisions/revisions.ts";
-import { deadlineMs } from "./deadlines.ts";
-import type { EntrySet } from "./entry-set.ts";
+import { deadlineMs } from "../leases/deadlines.ts";
+import type { EntrySet } from "../leases/entry-set.ts";
 
 /** @throws DecodeError */
 export function seesOverdue({ leases, state }: Revisions, query: ByteReader, nowMs: number): boolean {

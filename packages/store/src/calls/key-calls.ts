@@ -1,11 +1,11 @@
 /** The calls for single keys and for prefixes: put, append, delete, cas, get, and listings. Keys and values stay bytes. */
 import { limits } from "@synod/protocol";
 import { DecodeError, type ByteReader, type ByteWriter } from "@synod/wire";
-import { replyKind } from "./format/key-value.ts";
-import { absent } from "./memory/key-table.ts";
-import type { KeyValueState } from "./memory/key-value-state.ts";
-import { pageBytes } from "./revisions/ranges.ts";
-import { recordBytes } from "./revisions/transactions.ts";
+import { replyKind } from "../format/key-value.ts";
+import { absent } from "../memory/key-table.ts";
+import type { KeyValueState } from "../memory/key-value-state.ts";
+import { pageBytes } from "../revisions/ranges.ts";
+import { recordBytes } from "../revisions/transactions.ts";
 
 /** The store behind these calls. `found` is the entry of the key, or `absent`. Each write is a revision of its own. */
 export interface KeyWrites {

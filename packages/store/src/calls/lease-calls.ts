@@ -10,10 +10,10 @@ import { readNumber, writeNumber } from "../format/transactions.ts";
 import { compareBytes } from "../memory/sorted-keys.ts";
 import { pageBytes } from "../revisions/ranges.ts";
 import { leaseBytes, type Revisions } from "../revisions/revisions.ts";
-import { deadlineMs, isDeadline } from "./deadlines.ts";
-import { EntrySet } from "./entry-set.ts";
+import { deadlineMs, isDeadline } from "../leases/deadlines.ts";
+import { EntrySet } from "../leases/entry-set.ts";
 import { inKeyOrder } from "./key-order.ts";
-import { expiryOf, type Lease } from "./leases.ts";
+import { expiryOf, type Lease } from "../leases/leases.ts";
 
 const maxPageIds = 32_768;
 

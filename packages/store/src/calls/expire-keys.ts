@@ -1,5 +1,5 @@
 import type { Revisions } from "../revisions/revisions.ts";
-import { deadlineMs } from "./deadlines.ts";
+import { deadlineMs } from "../leases/deadlines.ts";
 import { inKeyOrder } from "./key-order.ts";
 
 /** One command deletes at most this many keys, so that other calls go on. */

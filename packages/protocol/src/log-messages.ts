@@ -10,8 +10,8 @@
  *                         learner  -> learner      : SnapshotPart
  *                         learner  -> acceptors    : Trim              its snapshot covers everything up to here
  */
-import type { LayoutsOf } from "../layout.ts";
-import type { Value } from "../value.ts";
+import type { LayoutsOf } from "./layout.ts";
+import type { Value } from "./value.ts";
 
 /** The number of an instance of consensus, from 1. */
 export type Slot = number;

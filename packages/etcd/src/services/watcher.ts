@@ -8,12 +8,12 @@ import { CloseSignal } from "../close-signal.ts";
 import type { WatchCreateRequest } from "../messages/watch.ts";
 import type { Message } from "../protobuf/message.ts";
 import { scheduler } from "../scheduler.ts";
-import type { Context } from "../services/context.ts";
-import { readChanges, type Cursor } from "./cursor.ts";
-import { bytesOf, encodeChanges, type EventFilter } from "./encode-events.ts";
-import type { Events } from "./events.ts";
-import type { Feed } from "./feed.ts";
-import type { Follower } from "./followers.ts";
+import type { Context } from "./context.ts";
+import { readChanges, type Cursor } from "../watch/cursor.ts";
+import { bytesOf, encodeChanges, type EventFilter } from "../watch/encode-events.ts";
+import type { Events } from "../watch/events.ts";
+import type { Feed } from "../watch/feed.ts";
+import type { Follower } from "../watch/followers.ts";
 
 /** How many bytes of earlier changes are sent in one message, unless a single revision is larger. */
 const maxPastBytes = 1024 * 1024;

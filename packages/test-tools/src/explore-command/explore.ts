@@ -7,9 +7,9 @@ import { attempt, openPool, type Pool } from "../check/pool.ts";
 import { RuleBroken, type ProgramError, type ReaderGone } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
 import { openLine } from "@synod/cli/progress-line";
-import type { ExploreReport, StepsReport } from "./report.ts";
-import { playCommand, replayCommand, showExplored } from "./show.ts";
-import type { Explored } from "./task.ts";
+import type { ExploreReport, StepsReport } from "../explore/report.ts";
+import { playCommand, replayCommand, showExplored } from "../check/show-steps.ts";
+import type { Explored } from "../explore/task.ts";
 
 export interface ExploreSettings extends HowFar {
   readonly target: Target;

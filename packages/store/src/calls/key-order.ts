@@ -2,7 +2,7 @@
 import type { KeyValueState } from "../memory/key-value-state.ts";
 import { compareBytes } from "../memory/sorted-keys.ts";
 import { keyBehind } from "../revisions/bounds.ts";
-import type { EntrySet } from "./entry-set.ts";
+import type { EntrySet } from "../leases/entry-set.ts";
 
 /** Sorting a key costs about as much as passing this many in the store's sorted index. */
 const sortCost = 32;

@@ -1,9 +1,9 @@
 /** Gives some runs of Multi-Paxos to queues and schedules, to machines, or to a full quota. In the others, a lock may be a semaphore. */
-import { jobCast } from "../jobs/job-cast.ts";
-import { fullStoreCast, type FullStoreParts } from "../protocols/multi/full-store.ts";
-import { newMultiProtocol, type MultiProtocol } from "../protocols/multi/multi.ts";
-import type { HostingParts } from "./hosting.ts";
-import { fullMachinesCast, machineCast } from "./machine-cast.ts";
+import { jobCast } from "./jobs/job-cast.ts";
+import { fullStoreCast, type FullStoreParts } from "./protocols/multi/full-store.ts";
+import { newMultiProtocol, type MultiProtocol } from "./protocols/multi/multi.ts";
+import type { HostingParts } from "./machines/hosting.ts";
+import { fullMachinesCast, machineCast } from "./machines/machine-cast.ts";
 
 /** The probability of jobs, if nothing else was drawn or asked for that their clients would replace. */
 const jobsChance = 1 / 5;

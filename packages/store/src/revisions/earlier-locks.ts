@@ -8,7 +8,7 @@ import type { Place } from "../format/locks.ts";
 import { numberOf } from "../format/transactions.ts";
 import { absent } from "../memory/key-table.ts";
 import { newStamp } from "../memory/versions.ts";
-import type { Revisions } from "../revisions/revisions.ts";
+import type { Revisions } from "./revisions.ts";
 
 const start = '{"token":';
 /** A program in JavaScript may have passed any value as the holder. */

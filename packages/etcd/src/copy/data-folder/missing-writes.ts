@@ -3,13 +3,13 @@
  * index only when keys or accounts change, so even after a stop in good order, leases and failed comparisons may follow it.
  */
 import type { KeyChange } from "@synod/store/internal";
-import { nameOf } from "../copy/import-plan.ts";
-import { DeleteRangeRequest, PutRequest, TxnRequest, type Compare, type RequestOp } from "../messages/kv.ts";
-import { LeaseGrantRequest, LeaseRevokeRequest } from "../messages/lease.ts";
-import { decode } from "../protobuf/decode.ts";
-import { message, nested, type Message } from "../protobuf/message.ts";
-import { isWithin } from "../ranges.ts";
-import type { EtcdSnapshot } from "../snapshot/read-snapshot.ts";
+import { nameOf } from "../import-plan.ts";
+import { DeleteRangeRequest, PutRequest, TxnRequest, type Compare, type RequestOp } from "../../messages/kv.ts";
+import { LeaseGrantRequest, LeaseRevokeRequest } from "../../messages/lease.ts";
+import { decode } from "../../protobuf/decode.ts";
+import { message, nested, type Message } from "../../protobuf/message.ts";
+import { isWithin } from "../../ranges.ts";
+import type { EtcdSnapshot } from "../../snapshot/read-snapshot.ts";
 
 /** Requests without a header are those of etcd's version 2, with other fields. Members publish their URLs with them. */
 const Header = message({ header: nested(100, message({})) });

@@ -7,8 +7,8 @@
 import { crc32c } from "@synod/wire";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { decode, MalformedMessage } from "../protobuf/decode.ts";
-import { bytes, int64, message, uint32 } from "../protobuf/message.ts";
+import { decode, MalformedMessage } from "../../protobuf/decode.ts";
+import { bytes, int64, message, uint32 } from "../../protobuf/message.ts";
 
 /** `crc` covers the data of all records so far. A file begins with a record that has the last value of the file before. */
 const WalRecord = message({ type: int64(1), crc: uint32(2), data: bytes(3) });

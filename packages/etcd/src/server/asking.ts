@@ -2,7 +2,7 @@
 import type { CallOptions } from "@synod/calls/internal";
 import { setImmediate } from "node:timers/promises";
 import { codes, etcdError, GrpcError, unexpected, type EtcdErrorName } from "../errors.ts";
-import type { Call } from "../server/method.ts";
+import type { Call } from "./method.ts";
 import type { ReadOptions } from "../store.ts";
 
 /**

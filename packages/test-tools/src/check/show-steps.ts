@@ -1,8 +1,8 @@
 /** Formats reports of explorations for people: the result, the limits, and the steps that break a rule. */
 import { filmSteps, writeStepLink, type Explored } from "@synod/museum/internal";
 import { tell, type Film } from "@synod/stage/internal";
-import { count, table } from "../check/show.ts";
-import type { ExploreReport } from "./report.ts";
+import { count, table } from "./show.ts";
+import type { ExploreReport } from "../explore/report.ts";
 
 export function showExplored(report: ExploreReport): string {
   const { protocol, exhibit, states, interrupted, violations } = report;

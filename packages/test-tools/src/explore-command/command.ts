@@ -11,7 +11,7 @@ import * as flags from "../check/flags.ts";
 import { json, wholeNumber } from "@synod/cli/command-line";
 import { failWith, ProgramError } from "@synod/cli/failure";
 import { explore } from "./explore.ts";
-import { exploreAllPeers } from "./peers/explore.ts";
+import { exploreAllPeers } from "./explore-peers.ts";
 
 const [first = usualProtocol] = exploredProtocols;
 const names = [...exploredProtocols, "peers"];

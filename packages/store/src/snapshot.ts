@@ -23,16 +23,16 @@
  */
 import { limits } from "@synod/protocol";
 import { ByteWriter, setIntegerAt } from "@synod/wire/internal";
-import { newContents, type Contents } from "../contents.ts";
-import { none, type ChangesLog } from "../revisions/changes-log.ts";
-import { absent } from "../memory/key-table.ts";
-import { KeyValueState } from "../memory/key-value-state.ts";
+import { newContents, type Contents } from "./contents.ts";
+import { none, type ChangesLog } from "./revisions/changes-log.ts";
+import { absent } from "./memory/key-table.ts";
+import { KeyValueState } from "./memory/key-value-state.ts";
 import { partBytes, PartsReader, partsOf, withSpareWriter, type NextPart } from "@synod/replica/internal";
-import { Revisions } from "../revisions/revisions.ts";
-import { recordBytes } from "../revisions/transactions.ts";
-import { SnapshotOrder, type Captured } from "../memory/snapshot-order.ts";
-import { numberOf } from "./transactions.ts";
-import { WrittenEntries } from "./written-entries.ts";
+import { Revisions } from "./revisions/revisions.ts";
+import { recordBytes } from "./revisions/transactions.ts";
+import { SnapshotOrder, type Captured } from "./memory/snapshot-order.ts";
+import { numberOf } from "./format/transactions.ts";
+import { WrittenEntries } from "./format/written-entries.ts";
 import {
   completeStamp,
   newStamp,
@@ -40,7 +40,7 @@ import {
   writeEntry,
   type Stamp,
   type VersionElsewhere,
-} from "../memory/versions.ts";
+} from "./memory/versions.ts";
 
 /** Replaces the length of a key after the last entry. */
 const lastEntry = 0xffffffff;

@@ -1,9 +1,9 @@
 /** etcd acknowledges a write once it is in its log, and commits its database later. So after a crash, `member/snap/db` lacks writes. */
 import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { ImportRefused } from "../copy/import-refused.ts";
-import { MalformedMessage } from "../protobuf/decode.ts";
-import type { EtcdSnapshot } from "../snapshot/read-snapshot.ts";
+import { ImportRefused } from "../import-refused.ts";
+import { MalformedMessage } from "../../protobuf/decode.ts";
+import type { EtcdSnapshot } from "../../snapshot/read-snapshot.ts";
 import { lacksWrites } from "./missing-writes.ts";
 import { entriesAfter, walFilesIn } from "./wal.ts";
 

@@ -2,15 +2,15 @@
 import type { Target } from "@synod/museum/internal";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
-import { rounded } from "../../bench/measure.ts";
-import { attempt, openPool } from "../../check/pool.ts";
+import { rounded } from "../bench/measure.ts";
+import { attempt, openPool } from "../check/pool.ts";
 import { RuleBroken, type ProgramError, type ReaderGone } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
-import { showProgress, visitedIn } from "../explore.ts";
-import type { ExploreReport } from "../report.ts";
-import { showExplored, showSearched } from "../show.ts";
-import { peerCases } from "./cases.ts";
-import type { PeersViolation } from "./search.ts";
+import { showProgress, visitedIn } from "./explore.ts";
+import type { ExploreReport } from "../explore/report.ts";
+import { showExplored, showSearched } from "../check/show-steps.ts";
+import { peerCases } from "../explore/peers/cases.ts";
+import type { PeersViolation } from "../explore/peers/search.ts";
 
 /** The output of `--json`. The playground cannot show peers, so a violation has sentences instead of a link. */
 export interface PeersReport extends Omit<ExploreReport, "violations"> {
