@@ -33,6 +33,7 @@ const borders = [
   importsOnly("wire", ["protocol"]),
   ...["storage", "transports", "signatures", "replica"].map((name) => importsOnly(name, ["protocol", "wire"])),
   importsOnly("store", ["protocol", "wire", "replica"]),
+  neverImports("executor", ["jobs", "workflows"]),
   neverImports("jobs", ["workflows"]),
 ];
 

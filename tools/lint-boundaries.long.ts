@@ -96,7 +96,11 @@ test("packages may not import some modules", () => {
     [entryOf("world")]: { "node:timers": [imports], effect: [imports] },
     [entryOf("actors")]: { effect: [imports], "@synod/machines": [imports], "@synod/linearizability": [boundary] },
     [entryOf("values")]: { "node:v8": [imports] },
-    [entryOf("executor")]: { "effect/Effect": [imports] },
+    [entryOf("executor")]: {
+      "effect/Effect": [imports],
+      "@synod/jobs/internal": [boundary],
+      "@synod/workflows/internal": [boundary],
+    },
     "packages/jobs/src/machine/a.ts": { "node:fs": [imports], "@synod/workflows/internal": [boundary] },
     "packages/workflows/src/machine/a.ts": { "effect/Effect": [imports] },
     "packages/client/src/internal.ts": { "@synod/store": [ownExports], "@synod/calls/internal": [ownExports] },

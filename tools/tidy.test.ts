@@ -86,11 +86,22 @@ const circlesAmong = (imports: ReadonlyMap<string, readonly string[]>): Readonly
   return left.length === imports.size ? new Map(left) : circlesAmong(new Map(left));
 };
 
+const importsOf = (path: string): readonly string[] =>
+  specifiersIn(read(path)).flatMap((each) => (each.startsWith(".") ? posix.join(posix.dirname(path), each) : []));
+
 test("no files import each other in a circle", () => {
   const all = found("{packages,apps}/*/{src,test,bin}/**/*.{ts,tsx}", "{tools,examples}/**/*.ts");
-  const importsOf = (path: string): readonly string[] =>
-    specifiersIn(read(path)).flatMap((each) => (each.startsWith(".") ? posix.join(posix.dirname(path), each) : []));
   expect(circlesAmong(new Map(all.map((path) => [path, importsOf(path)])))).toEqual(new Map());
+});
+
+test("no folders in the src of a package import each other in a circle", () => {
+  const folderOf = (path: string): string | undefined => /^[^/]+\/[^/]+\/src\/[^/]+\//.exec(path)?.[0];
+  const folders = Map.groupBy(found("{packages,apps}/*/src/*/**/*.{ts,tsx}"), (path) => folderOf(path) ?? path);
+  const imports = [...folders].map(([folder, files]) => {
+    const others = new Set(files.flatMap(importsOf).flatMap((path) => folderOf(path) ?? []));
+    return [folder, [...others].filter((other) => other !== folder)] as const;
+  });
+  expect(circlesAmong(new Map(imports))).toEqual(new Map());
 });
 
 /**

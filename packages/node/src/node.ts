@@ -1,6 +1,6 @@
 /**
  * One node of a cluster whose nodes run in separate processes. It has the same roles, log and protocol as a node of a
- * cluster in one process. `threads/calls.ts` shows its threads.
+ * cluster in one process. `thread-calls/calls.ts` shows its threads.
  */
 import type { Meter } from "@opentelemetry/api";
 import type { ActorError, NoticeEvent } from "@synod/actors";
@@ -52,9 +52,9 @@ import { observe } from "./observe/observe.ts";
 import { Observer } from "./observe/observer.ts";
 import { ownRelease } from "./observe/release.ts";
 import { executorOf } from "./observe/statuses.ts";
-import type { PeerOfNode } from "./peers/peer-state.ts";
-import { finishInterruptedSwap } from "./recovery/folder-swap.ts";
-import { requireNoOldMajority, stopFormerNodes } from "./recovery/former-nodes.ts";
+import type { PeerOfNode } from "./data-folder/peer-state.ts";
+import { finishInterruptedSwap } from "./data-folder/folder-swap.ts";
+import { requireNoOldMajority, stopFormerNodes } from "./data-folder/former-nodes.ts";
 import { NodeThreads, roleReportsOf } from "./threads/node-threads.ts";
 
 export interface NodeOptions {
@@ -134,7 +134,7 @@ export class Node implements AsyncDisposable {
     yield* Effect.promise(inProgramOnly);
     const { cluster, node, data, etcd } = config;
     // Only a node that serves clients of etcd loads that code.
-    const server = etcd && (yield* Effect.promise(() => import("./etcd/serve-node.ts")));
+    const server = etcd && (yield* Effect.promise(() => import("./serve-etcd.ts")));
     const checked = yield* checkOptions({ ...optionsOf(config), machines });
     const { plan, snapshotBytes, segmentBytes, machine = storeModuleOf(plan, cluster) } = checked;
     const { name: machineName, version, behaviour } = yield* loadMachineIdentity(machine);

@@ -20,7 +20,7 @@ import { removeOldFiles } from "../src/backup/continuous/retention.ts";
 import { uploadSnapshot } from "../src/backup/continuous/snapshots.ts";
 import { ambiguityOf, spansOf } from "../src/backup/continuous/spans.ts";
 import { checkFiles } from "../src/backup/continuous/verify.ts";
-import { loadBackupConfig } from "../src/config/load-config.ts";
+import { loadBackupConfig } from "../src/load-config/load-config.ts";
 import { compare as compareState, lastRecorded } from "../src/replay/recorded-digests.ts";
 import { newFolder } from "./folders.ts";
 

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { nodeAt } from "../src/recovery/former-nodes.ts";
+import { nodeAt } from "../src/data-folder/former-nodes.ts";
 import { soon } from "./patience.ts";
 import { makeFolders, newThreeNodes } from "./three-nodes.ts";
 

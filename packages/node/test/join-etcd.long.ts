@@ -2,7 +2,7 @@
 import { freePorts } from "@synod/transports/network";
 import { Etcd3 } from "etcd3";
 import { expect, onTestFinished, test } from "vitest";
-import { joinCluster } from "../src/peers/join.ts";
+import { joinCluster } from "../src/join.ts";
 import { newFolder } from "./folders.ts";
 
 test("they serve as soon as they have joined, while another is down, and after a restart", async () => {

@@ -4,7 +4,7 @@ import { freePorts } from "@synod/transports/network";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { joinCluster } from "../src/peers/join.ts";
+import { joinCluster } from "../src/join.ts";
 import { newFolder } from "./folders.ts";
 
 async function optionsOfOnePeer() {
@@ -54,7 +54,7 @@ test("an address for clients of etcd that is in use is refused, and the peer sto
 test("synod recover and synod backup find the machine of a service, without its settings", async () => {
   const urlOf = (path: string): string => JSON.stringify(new URL(path, import.meta.url));
   const code = `import { defineMachine } from ${urlOf("../../machines/src/index.ts")};
-    import { joinCluster } from ${urlOf("../src/peers/join.ts")};
+    import { joinCluster } from ${urlOf("../src/join.ts")};
     export const shop = defineMachine(import.meta, { name: "shop", version: 1, initial: () => ({}), commands: {} });
     await joinCluster({ machines: [shop] });`;
   const url = `data:text/javascript,${encodeURIComponent(code)}`;

@@ -1,8 +1,8 @@
 /** Settings that would silently leave a cluster with less protection than they seem to give. */
 import * as Effect from "effect/Effect";
 import { expect, test } from "vitest";
-import { loadClientConfig } from "../src/config/client-config.ts";
-import { loadNodeConfig, loadPeerConfig } from "../src/config/load-config.ts";
+import { loadClientConfig } from "../src/load-config/client-config.ts";
+import { loadNodeConfig, loadPeerConfig } from "../src/load-config/load-config.ts";
 import { newFile } from "./folders.ts";
 
 const secret = "a secret for this test";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { keysFromSecret } from "../src/certificates/secret.ts";
-import { loadPeerConfig } from "../src/config/load-config.ts";
+import { loadPeerConfig } from "../src/load-config/load-config.ts";
 import { PeerKeys } from "../src/peers/peer-keys.ts";
 
 function load(flags: Readonly<Record<string, string>>) {

@@ -10,7 +10,7 @@ import { makeNodeFolder, Node, planRecovery, writeNewCluster, type NodeConfig, t
 import { PeerFolder } from "../src/peers/peer-folder.ts";
 import { PeerHost } from "../src/peers/peer-host.ts";
 import { PeerKeys } from "../src/peers/peer-keys.ts";
-import { nodeAt } from "../src/recovery/former-nodes.ts";
+import { nodeAt } from "../src/data-folder/former-nodes.ts";
 import { readGeneration } from "../src/network/generation.ts";
 import { newFolder } from "./folders.ts";
 import { changed, patient, soon } from "./patience.ts";

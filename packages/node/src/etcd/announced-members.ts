@@ -5,7 +5,7 @@ import { membersOf } from "@synod/client/internal/prompt";
 import type { Membership, MemberView, SeenMember } from "@synod/etcd";
 import { etcdError } from "@synod/etcd/internal";
 import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/node-state/internal";
-import type { PeerOfNode } from "../peers/peer-state.ts";
+import type { PeerOfNode } from "../data-folder/peer-state.ts";
 import { recently } from "./seen-nodes.ts";
 
 /** As in etcd, a learner must have this part of the log before it is promoted. */

@@ -10,8 +10,8 @@ import { clearInterval, clearTimeout, setInterval, setTimeout } from "node:timer
 import { setImmediate } from "node:timers/promises";
 import type { NodeConfig } from "../config/node-config.ts";
 import type { NodeStatus } from "../node-status.ts";
-import type { PeerOfNode } from "../peers/peer-state.ts";
-import type { LocalNode } from "../threads/local-node.ts";
+import type { PeerOfNode } from "../data-folder/peer-state.ts";
+import type { LocalNode } from "../thread-calls/local-node.ts";
 import { LastRound, type Answer } from "./last-round.ts";
 
 /** How long to wait for the remaining nodes when their answers are unlikely to matter, in milliseconds. */

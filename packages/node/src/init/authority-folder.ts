@@ -10,7 +10,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { join } from "node:path";
 import type { CertifiedKey } from "../certificates/authority.ts";
 import { check, failWithAll } from "../config/faults.ts";
-import { nodeFields } from "../config/node-schema.ts";
+import { nodeFields } from "../load-config/node-schema.ts";
 import { readSources, showCause } from "../config/sources.ts";
 import { readTextFile } from "../config/text-file.ts";
 import { certificateNames, clusterText, type ClusterSettings } from "./config-text.ts";

@@ -5,7 +5,7 @@ import { ConfigurationError } from "@synod/calls/internal";
 import { isClientName, type Permission, type Place } from "@synod/transports/internal/network";
 import * as Effect from "effect/Effect";
 import { join, resolve } from "node:path";
-import { loadNodeConfig } from "../config/load-config.ts";
+import { loadNodeConfig } from "../load-config/load-config.ts";
 import { makeNodeFolder, type NodeError } from "../node.ts";
 import { keepJoined, readAuthority, readSettings } from "./authority-folder.ts";
 import type { ClusterSettings } from "./config-text.ts";

@@ -10,7 +10,7 @@ import type * as Scope from "effect/Scope";
 import { join, resolve } from "node:path";
 import { readBackup } from "../backup/backup-file.ts";
 import { newAuthority } from "../certificates/authority.ts";
-import { loadNodeConfig } from "../config/load-config.ts";
+import { loadNodeConfig } from "../load-config/load-config.ts";
 import { makeNodeFolder, type NodeError } from "../node.ts";
 import { authorityFiles } from "./authority-folder.ts";
 import { planNew, planOfWhole } from "./cluster-plan.ts";

@@ -2,15 +2,14 @@
  * Observes a running node for requests from outside. Its threads may be delayed, usually by a disk. So they
  * are asked with a deadline, one question at a time, and their last answer is reported until there is a new one.
  */
-import type { ActorState } from "@synod/actors";
+import type { ActorState, Supervisor } from "@synod/actors";
 import type { TlsKeys } from "@synod/transports/network";
 import * as Effect from "effect/Effect";
 import { X509Certificate } from "node:crypto";
 import { performance } from "node:perf_hooks";
 import { clearTimeout, setTimeout } from "node:timers";
 import type { BackupStatus } from "../backup/continuous/writer.ts";
-import type { NodeReport } from "../threads/calls.ts";
-import type { NodeThreads } from "../threads/node-threads.ts";
+import type { NodeReport } from "../thread-calls/calls.ts";
 import { lagOf, statusOf } from "./statuses.ts";
 
 /** Identifies the node. */
@@ -36,7 +35,7 @@ export interface Observation {
   readonly stuckSeconds?: number;
 }
 
-export type Observed = Pick<NodeThreads, "actors" | "threadReports">;
+export type Observed = Pick<Supervisor, "actors" | "threadReports">;
 
 /** This is less than the second that Kubernetes allows for a probe. */
 const usualDeadlineMs = 500;

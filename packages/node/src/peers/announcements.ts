@@ -9,7 +9,7 @@ import { peerNames, type AnnouncedMember, type OfCluster } from "@synod/node-sta
 import { maxAcceptors, type Founder } from "@synod/protocol/internal";
 import { readPlace, showPlace, type Place } from "@synod/transports/internal/network";
 import type { PeerFolder } from "./peer-folder.ts";
-import { clusterOf } from "./peer-state.ts";
+import { clusterOf } from "../data-folder/peer-state.ts";
 import type { Question } from "./questions.ts";
 
 export interface AnnouncedSettings {

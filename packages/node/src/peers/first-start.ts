@@ -3,7 +3,7 @@ import type { Founder } from "@synod/protocol/internal";
 import { readPlace, showPlace, type Place } from "@synod/transports/internal/network";
 import { givesWay, mayReturn } from "./generations.ts";
 import type { PeerFolder } from "./peer-folder.ts";
-import type { PeerAnswer } from "./peer-state.ts";
+import type { PeerAnswer } from "../data-folder/peer-state.ts";
 import { showAsked, type Asked } from "./questions.ts";
 
 export interface FirstStart {

@@ -3,7 +3,7 @@
  * the later one. A generation is only the time of a command, which may have been a rehearsal or a mistake.
  */
 import type { Founder, PeerState } from "@synod/protocol/internal";
-import { clusterOf, lineageOf, type Caller } from "./peer-state.ts";
+import { clusterOf, lineageOf, type Caller } from "../data-folder/peer-state.ts";
 
 /** Whether the cluster with these founders comes from a recovery after the other one. */
 export function isLater(founders: readonly Founder[] = [], others: readonly Founder[] = []): boolean {

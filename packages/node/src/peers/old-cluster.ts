@@ -3,7 +3,7 @@
  * and learns of the old one only from its calls.
  */
 import { readPlace, type Place } from "@synod/transports/internal/network";
-import { clusterOf, type PeerAnswer } from "./peer-state.ts";
+import { clusterOf, type PeerAnswer } from "../data-folder/peer-state.ts";
 import type { Asked } from "./questions.ts";
 
 /** Whether the only member of a cluster is missed by another one. A call proves nothing, so the peer at its address must confirm it. */

@@ -23,11 +23,11 @@ import { randomInt, randomUUID } from "node:crypto";
 import { readdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { beginSwap, commitSwap, finishSwap } from "../recovery/folder-swap.ts";
-import { formerAddresses } from "../recovery/former-nodes.ts";
-import { hasStarted } from "../recovery/node-folders.ts";
+import { beginSwap, commitSwap, finishSwap } from "../data-folder/folder-swap.ts";
+import { formerAddresses } from "../data-folder/former-nodes.ts";
+import { hasStarted } from "../data-folder/node-folders.ts";
 import { readGeneration, writeGeneration } from "../network/generation.ts";
-import { isCount, isListOf, isText, lineageOf, readJson, recordOf } from "./peer-state.ts";
+import { isCount, isListOf, isText, lineageOf, readJson, recordOf } from "../data-folder/peer-state.ts";
 
 /**
  * A recovered peer draws one of this many generations, so that copies of its folder become different clusters. All are below the

@@ -20,7 +20,7 @@ import type { OwnPlace } from "./own-place.ts";
 import { isDamage, type PeerFolder } from "./peer-folder.ts";
 import type { PeerKeys } from "./peer-keys.ts";
 import { nodeConfigOf } from "./peer-node.ts";
-import { lineageOf, type PeerAnswer, type PeerOfNode } from "./peer-state.ts";
+import { lineageOf, type PeerAnswer, type PeerOfNode } from "../data-folder/peer-state.ts";
 import { listenForPeers } from "./questions.ts";
 
 export interface PeerOptions extends Omit<NodeOptions, "onRemoved" | "peer"> {

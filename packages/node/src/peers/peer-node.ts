@@ -5,7 +5,7 @@ import type { Founder, NodeView } from "@synod/protocol/internal";
 import { showPlace, type Place, type TlsKeys } from "@synod/transports/internal/network";
 import type { CertificateFiles, NodeConfig, PeerConfig } from "../config/node-config.ts";
 import type { Node } from "../node.ts";
-import { lineageOf } from "./peer-state.ts";
+import { lineageOf } from "../data-folder/peer-state.ts";
 
 export interface NodePlace {
   readonly founders: readonly Founder[];

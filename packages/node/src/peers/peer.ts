@@ -14,7 +14,7 @@ import type { PeerConfig } from "../config/node-config.ts";
 import { KeysError } from "../keys.ts";
 import { hasJoined } from "../observe/readiness.ts";
 import { pause } from "../pause.ts";
-import { endCalls } from "../recovery/former-nodes.ts";
+import { endCalls } from "../data-folder/former-nodes.ts";
 import { Announcements } from "./announcements.ts";
 import { keepCalling } from "./calls.ts";
 import { whyNotToForm } from "./earlier-backup.ts";
@@ -27,7 +27,14 @@ import { PeerHost, type PeerOptions } from "./peer-host.ts";
 import { PeerKeys } from "./peer-keys.ts";
 import { PeerLock } from "./peer-lock.ts";
 import { viewOf, withCluster } from "./peer-node.ts";
-import { callerOf, clusterOf, lineageOf, type Caller, type PeerAnswer, type PeerOfNode } from "./peer-state.ts";
+import {
+  callerOf,
+  clusterOf,
+  lineageOf,
+  type Caller,
+  type PeerAnswer,
+  type PeerOfNode,
+} from "../data-folder/peer-state.ts";
 import { askAll, showAsked, type Asked } from "./questions.ts";
 
 interface Claimed {

@@ -17,7 +17,7 @@ import {
 import { randomUUID } from "node:crypto";
 import { clearTimeout, setTimeout } from "node:timers";
 import { types } from "node:util";
-import { answerOf, readJson, type Caller, type PeerAnswer } from "./peer-state.ts";
+import { answerOf, readJson, type Caller, type PeerAnswer } from "../data-folder/peer-state.ts";
 
 /** How long each step may take, in milliseconds: the DNS, the three round trips that open a connection, and the answer. */
 const answerMs = 2500;

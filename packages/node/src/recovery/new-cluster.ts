@@ -18,13 +18,13 @@ import { keepsMemberships } from "../backup/memberships.ts";
 import type { NodeConfig } from "../config/node-config.ts";
 import { optionsOf, type NodeError } from "../node.ts";
 import { writeRecoveredPeer } from "../peers/peer-folder.ts";
-import { lineageOf } from "../peers/peer-state.ts";
+import { lineageOf } from "../data-folder/peer-state.ts";
 import { askAll } from "../peers/questions.ts";
 import { writeGeneration } from "../network/generation.ts";
 import { writeRevokedFile } from "../network/revoked-file.ts";
-import { abandonSwap, beginSwap, commitSwap, finishSwap } from "./folder-swap.ts";
-import { formerAddresses, lacksMajority, nodeAt } from "./former-nodes.ts";
-import { readNodeFoldersIn } from "./node-folders.ts";
+import { abandonSwap, beginSwap, commitSwap, finishSwap } from "../data-folder/folder-swap.ts";
+import { formerAddresses, lacksMajority, nodeAt } from "../data-folder/former-nodes.ts";
+import { readNodeFoldersIn } from "../data-folder/node-folders.ts";
 import { foldersOf, keysOf, settingsOf, type PeerTarget, type Target } from "./target.ts";
 
 export interface NewClusterOptions {

@@ -14,7 +14,7 @@ import { resolve } from "node:path";
 import { restoredSlotOf, type Backup } from "../backup/backup-file.ts";
 import type { NodeError } from "../node.ts";
 import { Replayer } from "../replay/replayer.ts";
-import { readNodeFoldersIn } from "./node-folders.ts";
+import { readNodeFoldersIn } from "../data-folder/node-folders.ts";
 import { replay, type Replayed } from "./replay.ts";
 import { findSurvivors, readSurvivor } from "./survivors.ts";
 import { clusterOfTarget, foldersOf, settingsOf, withoutRemoved, type Target } from "./target.ts";

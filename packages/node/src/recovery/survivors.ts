@@ -8,8 +8,8 @@ import { isDamage, lockFolder, salvageLog, StorageError } from "@synod/storage/i
 import { ByteReader, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import { join } from "node:path";
-import { finishInterruptedSwap } from "./folder-swap.ts";
-import { hasStarted, nodeFoldersIn, readNodeFolder, type NodeFolder } from "./node-folders.ts";
+import { finishInterruptedSwap } from "../data-folder/folder-swap.ts";
+import { hasStarted, nodeFoldersIn, readNodeFolder, type NodeFolder } from "../data-folder/node-folders.ts";
 
 export interface Survivor extends NodeFolder {
   readonly log: SurvivingLog;

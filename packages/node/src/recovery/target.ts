@@ -10,14 +10,14 @@ import { join, resolve } from "node:path";
 import { checkCertificateFiles } from "../certificates/certificate-files.ts";
 import { keysFromSecret } from "../certificates/secret.ts";
 import { check, failWithAll } from "../config/faults.ts";
-import { draftOf, loadNodeConfig, loadPeerConfig } from "../config/load-config.ts";
+import { draftOf, loadNodeConfig, loadPeerConfig } from "../load-config/load-config.ts";
 import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
-import { nodeFields } from "../config/node-schema.ts";
+import { nodeFields } from "../load-config/node-schema.ts";
 import { readSources, showCause, type Sources } from "../config/sources.ts";
 import { readTextFile } from "../config/text-file.ts";
 import { nodeVariables, type NodeFlag } from "../config/variables.ts";
 import { readRevoked } from "../init/revoked-file.ts";
-import { readNodeFoldersIn } from "./node-folders.ts";
+import { readNodeFoldersIn } from "../data-folder/node-folders.ts";
 
 export type PeerTarget = Pick<PeerConfig, "data" | "machine" | "machines"> & Partial<Pick<PeerConfig, "peers" | "tls">>;
 

@@ -22,7 +22,7 @@ import { clearInterval, setInterval } from "node:timers";
 import { workerData } from "node:worker_threads";
 import { NodeLink } from "../network/node-link.ts";
 import { Progress } from "../network/progress.ts";
-import type { ConsensusControl, ConsensusSettings, MainCalls } from "./calls.ts";
+import type { ConsensusControl, ConsensusSettings, MainCalls } from "../thread-calls/calls.ts";
 import { StateHandle } from "./state-handle.ts";
 
 const settings: ConsensusSettings = workerData;

@@ -9,8 +9,8 @@ import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { remedyFor } from "../network/remedy.ts";
 import type { NodeNetwork } from "../network/settings.ts";
-import type { ConsensusControl, MainCalls, NodeReport, TailReport } from "./calls.ts";
-import { startService, type RunningService } from "./service.ts";
+import type { ConsensusControl, MainCalls, NodeReport, TailReport } from "../thread-calls/calls.ts";
+import { startService, type RunningService } from "../thread-calls/service.ts";
 
 export interface NodeThreadsSettings extends Omit<SupervisorSettings, "placement" | "separate"> {
   readonly node: number;

@@ -5,7 +5,14 @@ import Comlink, { type Remote } from "comlink";
 import nodeEndpoint from "comlink/dist/esm/node-adapter.mjs";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
-import type { ConsensusCalls, LinkView, NodeReport, StateControl, StateSettings, StateView } from "./calls.ts";
+import type {
+  ConsensusCalls,
+  LinkView,
+  NodeReport,
+  StateControl,
+  StateSettings,
+  StateView,
+} from "../thread-calls/calls.ts";
 
 /** How long a report waits for the state thread, in milliseconds. */
 const reportMs = 1000;

@@ -12,10 +12,10 @@ import { workerData } from "node:worker_threads";
 import { dueBackupReport } from "../backup/continuous/due-report.ts";
 import { dueKeys } from "../certificates/due-keys.ts";
 import { Agreement } from "../network/agreement.ts";
-import type { ConsensusCalls, StateControl, StateSettings } from "./calls.ts";
-import { LocalNode } from "./local-node.ts";
-import { LocalReplica } from "./local-replica.ts";
-import { serve, type Closable } from "./service.ts";
+import type { ConsensusCalls, StateControl, StateSettings } from "../thread-calls/calls.ts";
+import { LocalNode } from "../thread-calls/local-node.ts";
+import { LocalReplica } from "../thread-calls/local-replica.ts";
+import { serve, type Closable } from "../thread-calls/service.ts";
 
 const settings: StateSettings = workerData;
 const { node, network } = settings;

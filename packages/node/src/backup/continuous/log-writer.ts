@@ -3,7 +3,7 @@ import type { BackupPlace, BackupState } from "@synod/node-state/internal";
 import type { LogRecords } from "@synod/replica/internal";
 import { randomBytes } from "node:crypto";
 import { posix } from "node:path";
-import type { TailReport } from "../../threads/calls.ts";
+import type { TailReport } from "../../thread-calls/calls.ts";
 import type { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
 import { filesPerFolder, findHead, readHead, writeHead, type Head } from "./head.ts";

@@ -1,6 +1,6 @@
 /** Finds the cluster's backup in the target, and compares that backup with what the cluster knows about it. */
 import type { BackupPlace, BackupState } from "@synod/node-state/internal";
-import type { TailReport } from "../../threads/calls.ts";
+import type { TailReport } from "../../thread-calls/calls.ts";
 import type { Archive } from "./archive.ts";
 import { BackupError } from "./backup-error.ts";
 import { findHead, type Head } from "./head.ts";

@@ -5,7 +5,7 @@
 import { maxEpochs, type BackupState } from "@synod/node-state/internal";
 import { headersOf, recordsOf, type LogRecords } from "@synod/replica/internal";
 import { crc32c } from "@synod/wire";
-import type { TailReport } from "../../threads/calls.ts";
+import type { TailReport } from "../../thread-calls/calls.ts";
 
 /** Identifies the history up to a slot. Without a checksum or an epoch, any will do. */
 export interface Mark {

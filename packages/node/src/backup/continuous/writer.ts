@@ -11,7 +11,7 @@ import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { BackupConfig } from "../../config/node-config.ts";
 import { pause } from "../../pause.ts";
-import type { TailReport } from "../../threads/calls.ts";
+import type { TailReport } from "../../thread-calls/calls.ts";
 import type { BackupsOptions } from "../backups.ts";
 import type { Archive } from "./archive.ts";
 import { CautiousClock } from "./cautious-clock.ts";

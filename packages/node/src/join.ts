@@ -7,12 +7,12 @@ import { checkOptions } from "@synod/cluster/internal/parts";
 import { inProgramOnly } from "@synod/machines/internal";
 import * as Struct from "effect/Struct";
 import { inspect } from "node:util";
-import { loadPeerConfig } from "../config/load-config.ts";
-import { clusterSettings, type PeerConfig } from "../config/node-config.ts";
-import { decodeText } from "../config/text-file.ts";
-import { nodeVariables, type NodeFlag } from "../config/variables.ts";
-import type { NodeOptions } from "../node.ts";
-import { Peer } from "./peer.ts";
+import { loadPeerConfig } from "./load-config/load-config.ts";
+import { clusterSettings, type PeerConfig } from "./config/node-config.ts";
+import { decodeText } from "./config/text-file.ts";
+import { nodeVariables, type NodeFlag } from "./config/variables.ts";
+import type { NodeOptions } from "./node.ts";
+import { Peer } from "./peers/peer.ts";
 
 /** A setting that is missing here comes from its environment variable, such as SYNOD_PEERS, or from SYNOD_CONFIG. */
 export interface JoinOptions

@@ -12,7 +12,7 @@ import { drawClientNumbers, readPlace } from "@synod/transports/internal/network
 import * as Effect from "effect/Effect";
 import { randomUUID } from "node:crypto";
 import { clearTimeout, setTimeout } from "node:timers";
-import { majorityOf } from "../peers/peer-state.ts";
+import { majorityOf } from "./peer-state.ts";
 import { readGeneration, writeGeneration } from "../network/generation.ts";
 import { hasStarted } from "./node-folders.ts";
 

@@ -9,7 +9,7 @@ import * as Struct from "effect/Struct";
 import { isIP } from "node:net";
 import { defaultPort } from "../peers/own-place.ts";
 import { backupSettings } from "./backup-settings.ts";
-import { oneOf, place, plainOr, text, wholeNumber, written, type Written } from "./written.ts";
+import { oneOf, place, plainOr, text, wholeNumber, written, type Written } from "../config/written.ts";
 
 const uuid = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 

@@ -3,12 +3,12 @@ import { errorMessage, lockFolder, nodeFiles } from "@synod/storage/internal";
 import { randomUUID } from "node:crypto";
 import { readdir, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { foldersOf, withoutRemoved, type Target } from "../../recovery/target.ts";
-import type { Archive } from "./archive.ts";
-import { BackupError } from "./backup-error.ts";
-import { lastMembership } from "./last-membership.ts";
-import { backupOf, replay, type Replayed, type ReplayOptions } from "./replay.ts";
-import { spansOf } from "./spans.ts";
+import { foldersOf, withoutRemoved, type Target } from "./target.ts";
+import type { Archive } from "../backup/continuous/archive.ts";
+import { BackupError } from "../backup/continuous/backup-error.ts";
+import { lastMembership } from "../backup/continuous/last-membership.ts";
+import { backupOf, replay, type Replayed, type ReplayOptions } from "../backup/continuous/replay.ts";
+import { spansOf } from "../backup/continuous/spans.ts";
 
 export interface Restoring extends Omit<ReplayOptions, "catalog" | "temporary" | "recorded"> {
   /** The nodes to restore, and their cluster; undefined if only `output` is written. */

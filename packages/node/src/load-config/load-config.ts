@@ -8,12 +8,12 @@ import * as Struct from "effect/Struct";
 import { pathToFileURL } from "node:url";
 import { backupConfigOf, backupConflicts } from "./backup-settings.ts";
 import { conflictsOf, keyConflicts, peerConflicts, type Draft } from "./conflicts.ts";
-import { check, failWithAll, showConflicts, type Conflict } from "./faults.ts";
-import type { NodeConfig, PeerConfig } from "./node-config.ts";
+import { check, failWithAll, showConflicts, type Conflict } from "../config/faults.ts";
+import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
 import { nodeFields, peerFields, type NodeSettings } from "./node-schema.ts";
-import type { Path, Settings } from "./settings.ts";
-import { nothingGiven, plainFaults, readSources, secretIn, type Read, type Sources } from "./sources.ts";
-import { nodeVariables, type NodeFlag } from "./variables.ts";
+import type { Path, Settings } from "../config/settings.ts";
+import { nothingGiven, plainFaults, readSources, secretIn, type Read, type Sources } from "../config/sources.ts";
+import { nodeVariables, type NodeFlag } from "../config/variables.ts";
 
 /** If the configuration is invalid, this fails with one error that has a line for each fault. */
 type Loaded<Config> = Effect.Effect<Config, ConfigurationError>;

@@ -7,13 +7,13 @@ import * as Effect from "effect/Effect";
 import { fileURLToPath } from "node:url";
 import { checkCertificateFiles, checkNodeFiles } from "../certificates/certificate-files.ts";
 import { backupConflicts } from "./backup-settings.ts";
-import type { Conflict } from "./faults.ts";
-import type { NodeConfig, PeerConfig } from "./node-config.ts";
-import { joiningOf, refusalOfProtocol, type Joining } from "./protocols.ts";
-import { readSecrets } from "./secret-text.ts";
-import type { Path } from "./settings.ts";
-import { showCause } from "./sources.ts";
-import { readTextFile } from "./text-file.ts";
+import type { Conflict } from "../config/faults.ts";
+import type { NodeConfig, PeerConfig } from "../config/node-config.ts";
+import { joiningOf, refusalOfProtocol, type Joining } from "../config/protocols.ts";
+import { readSecrets } from "../config/secret-text.ts";
+import type { Path } from "../config/settings.ts";
+import { showCause } from "../config/sources.ts";
+import { readTextFile } from "../config/text-file.ts";
 
 /** A configuration in which settings may be missing, because they were not given or are invalid. */
 export type Draft = { readonly [Name in keyof NodeConfig]?: NodeConfig[Name] | undefined };

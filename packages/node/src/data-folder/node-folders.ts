@@ -8,7 +8,7 @@ import * as Effect from "effect/Effect";
 import { join } from "node:path";
 import { readGeneration } from "../network/generation.ts";
 import { revokedFile } from "../network/revoked-file.ts";
-import { readJson } from "../peers/peer-state.ts";
+import { readJson } from "./peer-state.ts";
 
 export interface NodeFolder {
   readonly path: string;

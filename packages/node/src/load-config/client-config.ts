@@ -8,12 +8,12 @@ import * as Effect from "effect/Effect";
 import * as Schema from "effect/Schema";
 import { checkCertificateFiles, keysIn } from "../certificates/certificate-files.ts";
 import { FileKeys } from "../certificates/renewable-keys.ts";
-import { check, failWithAll, showConflicts, type Conflict } from "./faults.ts";
-import { splitList, type Settings } from "./settings.ts";
-import { nothingGiven, plainFaults, readSources, secretIn, showCause, type Sources } from "./sources.ts";
-import { readTextFile } from "./text-file.ts";
-import { clientVariables, type ClientFlag } from "./variables.ts";
-import { place, plainOr, text, written } from "./written.ts";
+import { check, failWithAll, showConflicts, type Conflict } from "../config/faults.ts";
+import { splitList, type Settings } from "../config/settings.ts";
+import { nothingGiven, plainFaults, readSources, secretIn, showCause, type Sources } from "../config/sources.ts";
+import { readTextFile } from "../config/text-file.ts";
+import { clientVariables, type ClientFlag } from "../config/variables.ts";
+import { place, plainOr, text, written } from "../config/written.ts";
 
 /** The options of `connect` in `@synod/client`. */
 export interface ClientConfig {
