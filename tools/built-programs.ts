@@ -41,13 +41,13 @@ test("a machine in a test file", { timeout: 120_000 }, async () => {
 `;
 
 /**
- * @param folder in a project that has installed `synod`; it contains a copy of `examples`
+ * @param folder a project that has installed `synod`; it contains a copy of `examples`
  * @returns the problems
  */
 export async function tryBuiltPrograms(folder: string, node: string): Promise<readonly string[]> {
   writeFileSync(join(folder, "without-await.ts"), withoutAwait);
   writeFileSync(join(folder, "machine.test.ts"), inTest);
-  const esbuild = [join(folder, "../node_modules/.bin/esbuild"), "--bundle", "--platform=node", "--packages=external"];
+  const esbuild = [join(folder, "node_modules/.bin/esbuild"), "--bundle", "--platform=node", "--packages=external"];
   const commands = [
     [...esbuild, "examples/08-service/service.ts", "--format=esm", "--outfile=built/service.mjs"],
     [node, "examples/08-service/main.ts", "built/service.mjs"],

@@ -54,3 +54,9 @@ export const mustRun = async (command: string, args: readonly string[], folder: 
   if (!finished.ok) throw new Error(`${command} ${args.join(" ")} failed in ${folder}:\n${finished.output}`);
   return finished.stdout;
 };
+
+/** Like `mustRun`, for npm. On Windows only a shell can start it by its name, so a script of npm starts the one that runs it. */
+export const npm = (args: readonly string[], folder: string): Promise<string> => {
+  const script = process.env["npm_execpath"];
+  return script === undefined ? mustRun("npm", args, folder) : mustRun(process.execPath, [script, ...args], folder);
+};

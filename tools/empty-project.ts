@@ -1,31 +1,29 @@
 import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import pMap from "p-map";
 import { projectTools, tryBuiltPrograms } from "./built-programs.ts";
 import { mustRun, run } from "./command.ts";
 import { outputProblems } from "./examples.ts";
+import { sizeOf, sizeProblems } from "./installed-sizes.ts";
 import { startReadmeNodes } from "./readme-nodes.ts";
 import { readManifest, root } from "./workspace.ts";
 import type { WorkspacePackage } from "./workspace.ts";
 
-/** A package that is tried like by any user. */
+/** A package that is tried like by any user, in an empty project outside the workspace. */
 export interface Trial {
   readonly installs: WorkspacePackage;
+  /** The absolute path of the project, which does not exist yet. */
+  readonly folder: string;
+  /** The absolute path of its package file. */
+  readonly tarball: string;
+  /** The files of the other packages that its README installs. */
+  readonly companions: readonly string[];
+  /** What the README of the repository says that it installs. */
+  readonly statedMb: number | undefined;
   /** The examples of its README, which must run unchanged. */
   readonly examples: readonly string[];
   /** A folder of the repository with further programs. It is copied as a whole. */
   readonly programs?: string;
-}
-
-/** An empty project outside the workspace. */
-export interface EmptyProject {
-  /** The absolute path of an empty folder. */
-  readonly folder: string;
-  /** The packages on which the project depends. */
-  readonly trials: readonly Trial[];
-  /** These packages and all workspace packages that they need, with the paths of their tarballs. */
-  readonly tarballs: ReadonlyMap<string, string>;
-  /** The path of the Node that runs the programs. */
-  readonly node: string;
 }
 
 /** Installs the oldest Node that the packages support into a new folder. Returns its path. */
@@ -66,19 +64,20 @@ const compilerOptions = {
 const ownComplaints = (output: string): readonly string[] =>
   output.split("\n").filter((line) => line.includes("error TS") && !/node_modules\/(?!@synod\/|synod\/)/.test(line));
 
-const install = async ({ folder, trials, tarballs }: EmptyProject): Promise<readonly string[]> => {
-  const files = new Map([...tarballs].map(([name, path]) => [name, `file:${path}`]));
-  const manifest = {
-    name: "project",
-    private: true,
-    type: "module",
-    dependencies: Object.fromEntries(trials.map(({ installs: { name } }) => [name, files.get(name)])),
-    devDependencies: trials.some(({ programs }) => programs !== undefined) ? projectTools : {},
-    overrides: Object.fromEntries(files),
-  };
-  writeFileSync(join(folder, "package.json"), JSON.stringify(manifest));
-  const finished = await run("npm", ["install", ...quietly], folder);
-  return finished.ok ? [] : [`npm install failed:\n${finished.output}`];
+/** Two copies of a package would have different classes, and `instanceof` would fail. */
+const secondCopies = (folder: string): readonly string[] =>
+  globSync("node_modules/@synod/*/node_modules/@synod/*", { cwd: folder }).map((path) => `${path} is a second copy`);
+
+/** Installs the package, measures it, and then adds what its programs need. Returns the problems. */
+const install = async ({ folder, tarball, companions, statedMb, programs }: Trial): Promise<readonly string[]> => {
+  mkdirSync(folder);
+  writeFileSync(join(folder, "package.json"), JSON.stringify({ name: "project", private: true, type: "module" }));
+  await mustRun("npm", ["install", tarball, ...quietly], folder);
+  const problems = statedMb === undefined ? [] : sizeProblems(statedMb, sizeOf(join(folder, "node_modules")));
+  const tools = Object.entries(programs === undefined ? {} : projectTools).map(([name, range]) => `${name}@${range}`);
+  const further = [...companions, ...tools];
+  if (further.length > 0) await mustRun("npm", ["install", ...further, ...quietly], folder);
+  return [...problems, ...secondCopies(folder)];
 };
 
 const typeCheck = async (folder: string, files: readonly string[]): Promise<readonly string[]> => {
@@ -90,12 +89,8 @@ const typeCheck = async (folder: string, files: readonly string[]): Promise<read
   return ownComplaints(finished.output);
 };
 
-/** The folder of a package's programs in the project. They may write files of the same names. */
-const folderOf = ({ installs: { name } }: Trial): string => name.replace("/", "-");
-
 /** Writes the programs that try a package. Returns their paths, relative to their folder. */
-const writePrograms = (folder: string, { installs, examples, programs }: Trial): readonly string[] => {
-  mkdirSync(folder);
+const writePrograms = ({ folder, installs, examples, programs }: Trial): readonly string[] => {
   const scripts = [everyEntry(installs), ...examples].map((source, index) => {
     const name = index === 0 ? "every-entry.ts" : `example-${index}.ts`;
     writeFileSync(join(folder, name), source === "" ? "export {};\n" : source);
@@ -108,13 +103,12 @@ const writePrograms = (folder: string, { installs, examples, programs }: Trial):
 
 /** Runs the programs and commands of a package. Returns the problems. */
 const runPrograms = async (
-  folder: string,
-  { installs, examples, programs }: Trial,
+  { folder, installs, examples, programs }: Trial,
   scripts: readonly string[],
   node: string,
 ): Promise<readonly string[]> => {
   const problems: string[] = [];
-  const commands = join(folder, "..", "node_modules", ".bin");
+  const commands = join(folder, "node_modules", ".bin");
   const endNodes = await startReadmeNodes(examples, folder, node, join(commands, "synod"));
   for (const script of scripts) {
     // Node 22 warns that it runs TypeScript.
@@ -124,24 +118,41 @@ const runPrograms = async (
       problems.push(...outputProblems(script, finished));
   }
   await endNodes();
-  if (programs !== undefined) problems.push(...(await tryBuiltPrograms(folder, node)));
   for (const command of installs.bin.keys()) {
     const help = await run(node, [join(commands, command), "--help"], folder);
     if (!help.ok || help.stdout.trim() === "") problems.push(`${command} --help failed:\n${help.output}`);
   }
-  return problems.map((problem) => `${installs.name}: ${problem}`);
+  return problems;
 };
 
-/** Installs the packages in the project, and tries their entry points, examples and commands. Returns the problems. */
-export const tryInEmptyProject = async (project: EmptyProject): Promise<readonly string[]> => {
-  const { folder, trials, node } = project;
-  const refused = await install(project);
-  if (refused.length > 0) return refused;
-  const written = trials.map((trial) => ({ trial, scripts: writePrograms(join(folder, folderOf(trial)), trial) }));
-  const all = written.flatMap(({ trial, scripts }) => scripts.map((script) => join(folderOf(trial), script)));
-  const problems = [...(await typeCheck(folder, all))];
-  for (const { trial, scripts } of written) {
-    problems.push(...(await runPrograms(join(folder, folderOf(trial)), trial, scripts, node)));
-  }
-  return problems;
+/** An installation waits for the disk much of the time, and a program for its timers. */
+const trialsAtOnce = 3;
+
+/**
+ * Installs each package in its project, and tries its entry points, examples and commands. Returns the problems.
+ *
+ * @param folder contains the projects
+ * @param node the path of the Node that runs the programs
+ */
+export const tryInEmptyProjects = async (
+  folder: string,
+  trials: readonly Trial[],
+  node: string,
+): Promise<readonly string[]> => {
+  if (trials.length === 0) return [];
+  mkdirSync(folder);
+  const written: string[] = [];
+  const tryOne = async (trial: Trial): Promise<readonly string[]> => {
+    const problems = await install(trial);
+    const scripts = writePrograms(trial);
+    written.push(...scripts.map((script) => join(trial.folder, script)));
+    const failures = await Promise.all([
+      runPrograms(trial, scripts, node),
+      trial.programs === undefined ? [] : tryBuiltPrograms(trial.folder, node),
+    ]);
+    return [...problems, ...failures.flat()].map((problem) => `${trial.installs.name}: ${problem}`);
+  };
+  const problems = await pMap(trials, tryOne, { concurrency: trialsAtOnce });
+  // One run of the compiler resolves each import in its own project, but checks equal libraries only once.
+  return [...problems.flat(), ...(await typeCheck(folder, written))];
 };

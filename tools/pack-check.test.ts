@@ -1,4 +1,6 @@
+import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
+import { sizeProblems, statedSizes } from "./installed-sizes.ts";
 import { readmeExamples } from "./readme-examples.ts";
 import { tarballProblems } from "./tarball.ts";
 import { readManifest, withDependencies } from "./workspace.ts";
@@ -73,5 +75,16 @@ describe("a package.json", () => {
       one("other"),
     ];
     expect([...withDependencies("top", all)].map(({ name }) => name)).toEqual(["top", "left", "base", "right"]);
+  });
+});
+
+describe("the installed sizes", () => {
+  test("are read from each row of the README's table", () => {
+    const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
+    expect(statedSizes(readme).size).toBe(readme.match(/ MB \|$/gm)?.length);
+  });
+
+  test("may be a little off, but not far", () => {
+    expect([2, 3, 5, 7].map((measuredMb) => sizeProblems(4, measuredMb).length)).toEqual([1, 0, 0, 1]);
   });
 });

@@ -4,7 +4,7 @@ import { basename, join, posix } from "node:path";
 import ts from "typescript";
 import { describe, expect, test } from "vitest";
 import { entriesOf } from "./assembled.ts";
-import { readmeExamples } from "./readme-examples.ts";
+import { packedInReadme, readmeExamples } from "./readme-examples.ts";
 import { neededPeers, readManifest, root, workspacePackages } from "./workspace.ts";
 import type { WorkspacePackage } from "./workspace.ts";
 
@@ -127,10 +127,12 @@ describe.each(packages)("$name", (one) => {
       if (packages.some((other) => other.name === name)) expect([name, range]).toEqual([name, one.version]);
   });
 
-  test("has a README with an example that runs", () => {
+  test("has a README with an example that runs, and the command that packs it", () => {
     const readme = read(`${one.folder}/README.md`);
     // The private packages make up the command, and their READMEs show commands instead of programs.
-    if (!one.isPrivate) expect(readmeExamples(readme)).not.toEqual([]);
+    if (one.isPrivate) return;
+    expect(readmeExamples(readme)).not.toEqual([]);
+    expect(packedInReadme(readme)[0]).toBe(basename(one.name));
   });
 
   test("declares what it needs, and needs what it declares", () => {

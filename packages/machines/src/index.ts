@@ -1,4 +1,4 @@
-/** Machines with JSON commands, together with the names of the replica and of the key-value store. */
+/** `defineMachine` and `jsonMachine` with their errors, and the names of the replica and of the key-value store. */
 export { NotText, LimitError, addressRequest, encodeClose, encodeOpen, numberRead, QueryWriter } from "@synod/replica";
 export { RequestWriter, ReplyReader, Replica, SnapshotMismatch, RefusalError, ReplyError } from "@synod/replica";
 export { MachineError } from "@synod/replica";

@@ -1,0 +1,2 @@
+/** The state machine that the nodes of a cluster replicate. */
+export { StoreWithMachines } from "./store-with-machines.ts";
