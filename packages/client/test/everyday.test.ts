@@ -5,7 +5,7 @@ import { StoreError } from "@synod/store";
 import * as Effect from "effect/Effect";
 import fc from "fast-check";
 import assert from "node:assert/strict";
-import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { KeyValue, KeyValueClient } from "../src/index.ts";
 import { connectToOneNode } from "./one-node.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { addressOf, nodeOf, timing } from "../../src/index.ts";
+import { nodeOf, timing } from "../../src/index.ts";
 import { encodeMessages, messagesOf } from "../../src/derecho/internal.ts";
 import { client, Group, text } from "./group.ts";
 
