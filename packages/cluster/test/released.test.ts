@@ -1,6 +1,7 @@
 /**
  * Opens the data folders that earlier releases have written, by the number of their format.
  */
+import { jsonCodec } from "@synod/client";
 import { internalsOf } from "@synod/client/internal";
 import { schedules } from "@synod/jobs/internal";
 import { encodeAccounts, readAccounts } from "@synod/store/internal";
@@ -189,4 +190,18 @@ test("code that was edited together with the upgrade is refused, and does not ch
   await expect(Cluster.start({ ...options, machines: [editedSeats] })).rejects.toThrow("replicas run was changed");
   await using cluster = await Cluster.start({ ...options, machines: [seats] });
   expect(await cluster.clientOf(seats).expired(undefined, patient)).toContain("gone");
+});
+
+/** One node of 5ad77a58: 40 added, a snapshot as text, 2 added, a comparison, and kill -9. */
+test("a jsonMachine opens whole, and agrees with the checksum in its log", async () => {
+  const data = newFolder();
+  cpSync(join(released, "format-5-with-json-machine"), data, { recursive: true });
+  const machine = { url: new URL("./machines.ts", import.meta.url).href, factory: "newCounter" };
+  const notices: string[] = [];
+  for (const sum of [43, 44]) {
+    const onNotice = (notice: string): void => void notices.push(notice);
+    await using cluster = await Cluster.start({ data, nodes: 1, placement: "node", machine, onNotice });
+    expect(await cluster.machineClient(jsonCodec()).command(1, patient)).toBe(sum);
+  }
+  expect(notices).toEqual([]);
 });
