@@ -13,10 +13,12 @@ import {
   type SnapshotPart,
 } from "@synod/protocol/internal";
 import { encodeHalted, ReadQueue, ReplicaUnavailable, SnapshotMismatch } from "@synod/replica/internal";
-import type { SnapshotStore, StorageError } from "@synod/storage";
+import { ReplicaRows, RowsDamaged, splitRows, type CheckedImport } from "@synod/rows/internal";
+import { StorageError, type SnapshotStore } from "@synod/storage/memory";
 import { DecodeError } from "@synod/wire";
 import { Comparisons, type Comparing } from "./comparison/comparisons.ts";
 import type { Dispatching, DispatchingParts } from "./dispatching.ts";
+import { IncomingSnapshot } from "./incoming-snapshot.ts";
 import { splitMemberships } from "./membership-snapshot.ts";
 import { OwnSnapshots } from "./own-snapshots.ts";
 import type { Consumer } from "./role-actor.ts";
@@ -67,17 +69,7 @@ export interface ReplicationOptions<Message, Entry> extends WritingOptions<Messa
 }
 
 /** The reason why another learner's snapshot was not installed. */
-export type SnapshotRefusal = SnapshotMismatch | DecodeError;
-
-/**
- * A snapshot that arrives from another learner. It stays in memory until it is complete and was restored, so that a
- * damaged one never replaces this node's own. It is about as large as the state.
- */
-interface Incoming {
-  readonly slot: number;
-  readonly sizeBytes: number;
-  readonly parts: Uint8Array[];
-}
+export type SnapshotRefusal = SnapshotMismatch | DecodeError | RowsDamaged;
 
 export class Replication<Message, Entry> implements Consumer<Message, Entry, ReplicaDelivery> {
   readonly #options: ReplicationOptions<Message, Entry>;
@@ -89,15 +81,21 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
   readonly #dispatcher: Dispatching | undefined;
   readonly #reads: ReadQueue;
   readonly #partBytes: number;
+  /** Present if the state machine keeps rows beside its snapshots. */
+  readonly #rows: ReplicaRows | undefined;
   /** The memberships after all applied slots. */
   #memberships: Memberships | undefined;
-  #incoming: Incoming | undefined;
+  #incoming: IncomingSnapshot | undefined;
   #snapshotsInstalled = 0;
   #snapshotsRefused = 0;
   #isClosed = false;
 
   constructor(options: ReplicationOptions<Message, Entry>) {
     this.#options = options;
+    const { machine } = options.replica;
+    this.#rows = "rows" in machine && machine.rows instanceof ReplicaRows ? machine.rows : undefined;
+    // The failure may come in the middle of a slot.
+    if (this.#rows !== undefined) this.#rows.onFailure = (failure) => options.later(() => this.#rowsFailed(failure));
     this.#comparisons = options.comparing && this.#newComparisons(options.comparing);
     const isInDoubt = (): boolean => this.#comparisons?.doubt !== undefined;
     this.#dispatcher = options.newDispatcher?.({ respond: this.#respond, isInDoubt });
@@ -106,6 +104,7 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
     this.#memberships = options.memberships;
     this.#snapshots = new OwnSnapshots(options.snapshots, options.damaged);
     this.#writing = new SnapshotWriting(options, this.#snapshots, {
+      rows: this.#rows,
       memberships: () => this.#memberships,
       isInDoubt: () => this.#comparisons?.forbidsSnapshot === true,
     });
@@ -120,7 +119,7 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
   /** Restores the newest snapshot, if there is one, and informs the learner. Returns its slot, or 0. */
   recover(): number {
     const { learner, act } = this.#options;
-    const newest = this.#snapshots.restore((parts, slot) => this.#restore(parts, slot));
+    const newest = this.#snapshots.restore((parts, slot) => this.#restoreOwn(parts, slot));
     this.#options.overdue?.advance(this.#postpone);
     this.#options.pushes?.(this.#query);
     if (newest === 0) return 0;
@@ -146,6 +145,8 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
     this.#writing.giveUp();
     this.#comparisons?.close();
     this.#snapshots.close();
+    this.#dropIncoming();
+    this.#rows?.close();
   }
 
   deliver(delivery: ReplicaDelivery): void {
@@ -167,8 +168,8 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
         this.#writing.applied(value.length, workMs, delivery.settled !== false);
         // The learner has caught up with the help of a log before the snapshot was complete.
         const incoming = this.#incoming?.slot;
-        if (incoming !== undefined && incoming <= slot && !this.#comparisons?.needs(incoming))
-          this.#incoming = undefined;
+        if (incoming !== undefined && incoming <= slot && !this.#comparisons?.needs(incoming)) this.#dropIncoming();
+        this.#rows?.commitIfDue(startMs);
         if (replica.checks.length > 0) this.#comparisons?.applied(slot, replica.checks);
         this.#options.overdue?.advance(this.#postpone);
         if (this.#options.pushes?.(this.#query) === true) this.#options.learner.woke?.();
@@ -201,7 +202,9 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
     }
   }
 
-  snapshot(): boolean {
+  /** @param withRows whether a copy of the snapshot is to give the whole state */
+  snapshot(withRows = false): boolean {
+    if (withRows) this.#writing.wantRows();
     return this.#writing.now();
   }
 
@@ -213,6 +216,8 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
     return {
       snapshotSlot: newest?.slot ?? 0,
       snapshotBytes: newest?.sizeBytes ?? 0,
+      ...(this.#writing.lacksRows && { snapshotLacksRows: true }),
+      ...(this.#rows !== undefined && this.#rows.position.number > 0 && { rowBytes: this.#rows.position.sizeBytes }),
       snapshotsTaken: this.#writing.taken,
       snapshotsInstalled: this.#snapshotsInstalled,
       incomingBytes: this.#incoming?.sizeBytes ?? 0,
@@ -251,6 +256,7 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
   readonly #tick = (): void => {
     this.#options.ticked?.();
     this.#comparisons?.tick();
+    this.#rows?.commitIfDue(this.#options.nowMs?.());
     this.#dispatcher?.tick();
   };
 
@@ -258,6 +264,37 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
     this.#options.heard?.(message);
     this.#dispatcher?.heard(message);
   };
+
+  /** A damaged store is empty when the replica starts again, so that then takes the rows from a snapshot. */
+  #rowsFailed(failure: Error): void {
+    if (this.#isClosed) return;
+    if (failure.name === "StorageError") return this.#options.failed(failure as StorageError);
+    const detail = `${failure.message}; the replica starts again, and takes its rows from a snapshot or from the other nodes`;
+    this.#options.failed(new StorageError("io", this.#rows?.store.place ?? "rows", detail, { cause: failure }));
+  }
+
+  /** @throws like `#restore`; StorageError "corrupt" if the store lacks rows that the snapshot does not have either */
+  #restoreOwn(parts: Iterable<Uint8Array>, slot: number): void {
+    const own = this.#rows;
+    if (own === undefined) return this.#restore(parts, slot);
+    const { position, hasRows, blocks, rest } = splitRows(parts);
+    const isKept = own.continues(position);
+    if (!isKept && !hasRows) {
+      const detail = `the rows are missing, or older than the snapshot of slot ${slot}`;
+      throw new StorageError("corrupt", own.store.place ?? "rows", detail);
+    }
+    const imported = isKept ? undefined : own.beginImport(position);
+    try {
+      if (imported !== undefined) for (const block of blocks) imported.add(block);
+      imported?.requireAll();
+      this.#restore(rest, slot);
+    } catch (failure) {
+      imported?.abandon();
+      throw failure;
+    }
+    own.restored(imported ?? position);
+    this.#writing.lacksRows = !hasRows;
+  }
 
   /** @throws SnapshotMismatch, DecodeError; the state is then unchanged */
   #restore(parts: Iterable<Uint8Array>, slot: number): void {
@@ -294,8 +331,11 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
 
   #serve({ to, slot, offset }: ServeDelivery): void {
     this.#writing.guard(() => {
+      this.#writing.wantRows();
+      if (this.#writing.lacksRows) this.#writing.requested();
       const wanted = slot === 0 ? this.#snapshots.latest()?.slot : slot;
-      const maySend = wanted !== undefined && this.#comparisons?.maySend(wanted, nodeOf(to)) !== false;
+      const maySend =
+        wanted !== undefined && !this.#writing.lacksRows && this.#comparisons?.maySend(wanted, nodeOf(to)) !== false;
       const bytes = maySend ? this.#snapshots.read(wanted, offset, this.#partBytes) : undefined;
       const newest = this.#snapshots.latest();
       // Even without a part: a new snapshot would need another comparison before it is sent.
@@ -314,30 +354,38 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
   }
 
   #part({ slot, offset, sizeBytes, bytes }: PartDelivery): void {
-    if (offset === 0) this.#incoming = { slot, sizeBytes, parts: [] };
+    const { learner, refused, failed } = this.#options;
+    if (offset === 0) {
+      this.#dropIncoming();
+      this.#incoming = new IncomingSnapshot(slot, sizeBytes, this.#rows);
+    }
     const incoming = this.#incoming;
-    if (incoming?.slot !== slot) return this.#options.learner.refused();
-    incoming.parts.push(bytes);
+    if (incoming?.slot !== slot) return learner.refused();
     this.#comparisons?.partArrived();
-    if (offset + bytes.length < sizeBytes) return;
-    this.#install(incoming);
-  }
-
-  /** Installs another learner's snapshot, unless the present state is newer by now. */
-  #install({ slot, parts }: Incoming): void {
-    const { learner, replica, refused } = this.#options;
-    const { appliedSlot } = replica;
-    if (slot <= appliedSlot && this.#comparisons?.needs(slot) !== true) return this.#endInstall();
     try {
-      this.#restore(drain(parts), slot);
+      incoming.add(bytes);
+      if (offset + bytes.length >= sizeBytes) this.#install(incoming);
     } catch (failure) {
-      if (!(failure instanceof SnapshotMismatch || failure instanceof DecodeError)) throw failure;
-      this.#incoming = undefined;
+      this.#dropIncoming();
+      if (failure instanceof Error && failure.name === "StorageError") return failed(failure as StorageError);
+      if (!(failure instanceof SnapshotMismatch || failure instanceof DecodeError || failure instanceof RowsDamaged))
+        throw failure;
       this.#snapshotsRefused += 1;
       learner.refused();
       refused?.(failure);
-      return;
     }
+  }
+
+  /** Installs another learner's snapshot, unless the present state is newer by now. */
+  #install(incoming: IncomingSnapshot): void {
+    const { learner, replica } = this.#options;
+    const { slot, rows } = incoming;
+    const { appliedSlot } = replica;
+    if (slot <= appliedSlot && this.#comparisons?.needs(slot) !== true) return this.#endInstall();
+    rows?.requireAll();
+    this.#restore(incoming.drain(), slot);
+    if (rows !== undefined) this.#replaceRows(rows);
+    incoming.rows = undefined;
     this.#comparisons?.installed(slot, appliedSlot);
     if (slot <= appliedSlot) {
       learner.rewind?.(slot);
@@ -353,16 +401,21 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
     this.#endInstall();
   }
 
+  #replaceRows(rows: CheckedImport): void {
+    // A snapshot that is being written reads the present rows, or waits for their sync.
+    if (rows.position.number > 0 || this.#rows?.position.number !== 0) this.#writing.giveUp();
+    this.#rows?.restored(rows);
+  }
+
+  #dropIncoming(): void {
+    this.#incoming?.abandon();
+    this.#incoming = undefined;
+  }
+
   #endInstall(): void {
     const { learner, replica, act } = this.#options;
-    this.#incoming = undefined;
+    this.#dropIncoming();
     act((out) => learner.installed(replica.appliedSlot, out, this.#membershipBytes));
     this.#writing.whenDue();
   }
-}
-
-/** Removes each part as it is read, so that the new state can take its memory. */
-function* drain(parts: Uint8Array[]): Generator<Uint8Array, void> {
-  parts.reverse();
-  for (let part = parts.pop(); part !== undefined; part = parts.pop()) yield part;
 }

@@ -28,7 +28,7 @@ export interface Consumer<Message, Entry, Delivery> {
    * Begins a snapshot of the current state, unless this state already has one or a snapshot is being written. Returns
    * false if that must wait, because other replicas may have applied the last values in another order.
    */
-  snapshot?(): boolean;
+  snapshot?(withRows?: boolean): boolean;
   close(): void;
 }
 
@@ -141,8 +141,8 @@ export class RoleActor<Message, Entry extends Message, Delivery> {
   }
 
   /** Begins a snapshot: see `Consumer.snapshot`. Returns false if the role has no snapshots, or has stopped. */
-  snapshot(): boolean {
-    return !this.#isStopped && this.#consumer?.snapshot?.() === true;
+  snapshot(withRows = false): boolean {
+    return !this.#isStopped && this.#consumer?.snapshot?.(withRows) === true;
   }
 
   stop(): void {

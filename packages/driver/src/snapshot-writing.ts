@@ -1,7 +1,8 @@
 /** Writes the snapshots of a replica when they are due, part by part, and copes with a full disk or a machine that fails. */
 import { limits, type Output, type ReplicaDelivery, type ReplicatedLearner } from "@synod/protocol";
 import { unchanged, type Memberships } from "@synod/protocol/internal";
-import { MachineError, type Replica } from "@synod/replica";
+import { MachineError, partsOf, type Replica } from "@synod/replica/internal";
+import { rowParts, type ReplicaRows } from "@synod/rows/internal";
 import type { SnapshotWriter, StorageError } from "@synod/storage";
 import { withMemberships } from "./membership-snapshot.ts";
 import type { OwnSnapshots } from "./own-snapshots.ts";
@@ -49,7 +50,11 @@ export interface WritingOptions<Message, Entry> {
 /** After this time, a turn begins no further part, because commands and heartbeats wait. */
 const maxTurnMs = 10;
 
+/** Snapshots have all rows for this long after another node or a backup has wanted one. */
+const wantedMs = 60_000;
+
 interface ReplicaState {
+  readonly rows: ReplicaRows | undefined;
   /** The memberships after all applied slots. */
   readonly memberships: () => Memberships | undefined;
   /** Whether the state may be wrong. */
@@ -63,6 +68,7 @@ interface Outgoing {
   /** The history of memberships after `slot`. */
   readonly memberships: Uint8Array;
   readonly writer: SnapshotWriter;
+  readonly hasRows: boolean;
   /** The bytes written so far. */
   sizeBytes: number;
   /** The bytes of the values that were applied meanwhile. */
@@ -101,6 +107,9 @@ export class SnapshotWriting<Message, Entry> {
   withoutRoom = 0;
   /** Whether the last snapshot did not fit. */
   lacksRoom = false;
+  /** Whether the newest snapshot relies on this node's store for its rows. */
+  lacksRows = false;
+  #wantsRowsUntilMs = -Infinity;
 
   constructor(options: WritingOptions<Message, Entry>, snapshots: OwnSnapshots, state: ReplicaState) {
     this.#options = options;
@@ -144,6 +153,11 @@ export class SnapshotWriting<Message, Entry> {
     act((out) => learner.needsLog?.(Math.max(limits.logBytes, neededLogBytes(sizeBytes)) + extraBytes, out));
   }
 
+  /** The next snapshots are to have all rows. */
+  wantRows(): void {
+    this.#wantsRowsUntilMs = (this.#options.nowMs?.() ?? 0) + wantedMs;
+  }
+
   /** Another role asks for a snapshot. */
   requested(): void {
     if (this.#declined > 0) this.#declined -= 1;
@@ -180,11 +194,17 @@ export class SnapshotWriting<Message, Entry> {
     }, this.#unwritten);
   }
 
+  get #needsRows(): boolean {
+    return this.#state.rows?.isInSnapshots !== false || (this.#options.nowMs?.() ?? 0) < this.#wantsRowsUntilMs;
+  }
+
   get #isIntervalOver(): boolean {
     const { snapshotSlots, snapshotPartBytes = limits.snapshotPartBytes, replica, intervalFactor = 1 } = this.#options;
     const sizeBytes = this.#snapshots.latest()?.sizeBytes ?? 0;
     if (snapshotSlots !== undefined)
       return replica.appliedSlot % snapshotIntervalSlots(snapshotSlots, sizeBytes / snapshotPartBytes) === 0;
+    // A copy of many rows takes much room, and would keep the log long.
+    if (!this.lacksRows && sizeBytes > 0 && !this.#needsRows) return true;
     const intervalBytes = intervalFactor * snapshotIntervalBytes(sizeBytes) + this.#extraBytes;
     return (
       this.#bytesSince >= Math.max(intervalBytes, this.#leastBytes) ||
@@ -198,7 +218,10 @@ export class SnapshotWriting<Message, Entry> {
     const { replica } = this.#options;
     const slot = replica.appliedSlot;
     if (replica.halted !== undefined || this.#state.isInDoubt()) return;
-    if (this.#writing !== undefined || slot === (this.#snapshots.latest()?.slot ?? 0)) return;
+    const { rows } = this.#state;
+    const hasRows = this.#needsRows;
+    const isTaken = slot === (this.#snapshots.latest()?.slot ?? 0) && !(hasRows && this.lacksRows);
+    if (this.#writing !== undefined || isTaken || rows?.isAhead === true) return;
     this.#bytesSince = 0;
     this.#valuesSince = 0;
     this.#workMsSince = 0;
@@ -206,8 +229,9 @@ export class SnapshotWriting<Message, Entry> {
     const memberships = this.#state.memberships()?.bytes ?? unchanged;
     const writer = this.#snapshots.begin(slot);
     const own = this.#ownParts(writer);
-    const parts = this.#state.memberships() === undefined ? own : withMemberships(memberships, own);
-    const writing = { slot, parts, memberships, writer, sizeBytes: 0, appliedBytes: 0, writeMs: 0 };
+    const rest = this.#state.memberships() === undefined ? own : withMemberships(memberships, own);
+    const parts = rows === undefined || rows.position.number === 0 ? rest : withRows(rows, hasRows, rest, own);
+    const writing = { slot, parts, memberships, writer, hasRows, sizeBytes: 0, appliedBytes: 0, writeMs: 0 };
     this.#writing = writing;
     this.#writeNext(writing);
   }
@@ -234,7 +258,7 @@ export class SnapshotWriting<Message, Entry> {
       const startMs = nowMs?.() ?? 0;
       do {
         const part = writing.parts.next();
-        if (part.done === true) return writer.commit((failure) => this.#written(writing, failure));
+        if (part.done === true) return this.#commit(writing);
         writer.append(part.value);
         writing.sizeBytes += part.value.length;
       } while (writing.sizeBytes < 2 * writing.appliedBytes && nowMs !== undefined && nowMs() < startMs + maxTurnMs);
@@ -243,6 +267,16 @@ export class SnapshotWriting<Message, Entry> {
       if (writer.whenReady === undefined) next();
       else writer.whenReady(next);
     }, this.#unwritten);
+  }
+
+  /** The snapshot shortens the log, so the rows that it relies on must be durable first. */
+  #commit(writing: Outgoing): void {
+    const commit = (): void => {
+      if (this.#writing !== writing) return;
+      this.guard(() => writing.writer.commit((failure) => this.#written(writing, failure)), this.#unwritten);
+    };
+    if (writing.hasRows) commit();
+    else this.#state.rows?.sync(commit);
   }
 
   #written(writing: Outgoing, failure: StorageError | undefined): void {
@@ -256,6 +290,7 @@ export class SnapshotWriting<Message, Entry> {
     this.#nextDeclined = 1;
     this.#lastWriteMs = writing.writeMs;
     this.taken += 1;
+    this.lacksRows = !writing.hasRows;
     this.lacksRoom = false;
     this.#nextTrial = Infinity;
     this.failure = this.#reportedFailure = undefined;
@@ -320,8 +355,33 @@ export class SnapshotWriting<Message, Entry> {
         this.#goOnWithout();
         return this.machineFailed(failure);
       }
+      if (failure instanceof Error && failure.name === "RowsDamaged" && this.#state.rows !== undefined) {
+        this.giveUp();
+        return this.#state.rows.fail(failure);
+      }
       if (!(failure instanceof Error) || failure.name !== "StorageError") throw failure;
       failed(failure as StorageError);
     }
   }
+}
+
+/** @param own the replica's parts within `rest`, which hold its state even before the first of them is read */
+function withRows(
+  rows: ReplicaRows,
+  hasRows: boolean,
+  rest: IterableIterator<Uint8Array>,
+  own: Iterator<Uint8Array>,
+): Iterator<Uint8Array> {
+  const { position } = rows;
+  const copy = hasRows ? rows.copy() : undefined;
+  function* parts(): Generator<Uint8Array, undefined> {
+    yield* rowParts(position, copy?.blocks);
+    copy?.close();
+    yield* rest;
+    return undefined;
+  }
+  return partsOf(parts(), () => {
+    copy?.close();
+    own.return?.();
+  });
 }

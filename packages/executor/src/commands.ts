@@ -113,9 +113,12 @@ export class Commands {
   ): Answer {
     const outer = this.#present;
     const inner = new Transaction(outer);
-    const answer = copy(this.#within(inner, this.#require(machine, version), name, copyOf(input)));
-    inner.commitTo(outer);
-    return answer;
+    const running = this.#require(machine, version);
+    return this.#machines.rows.atomically(() => {
+      const answer = copy(this.#within(inner, running, name, copyOf(input)));
+      inner.commitTo(outer);
+      return answer;
+    });
   }
 
   #require(machine: string, version: number): Running {

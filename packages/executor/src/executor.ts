@@ -1,5 +1,5 @@
 /**
- * Runs the code of users: each command once, one after the other, without waiting for the log. It does no I/O. Its dispatcher
+ * Runs the code of users: each command once, one after the other, without waiting for the log. It only reads its node's rows. Its dispatcher
  * gives it turns, has their batches chosen, and starts it afresh if they are not.
  */
 import type { BuiltInMachine, MachineDefinition, Need } from "@synod/machines/internal";
@@ -8,12 +8,13 @@ import { ByteWriter } from "@synod/wire";
 import { Clock } from "./clock.ts";
 import { Commands } from "./commands.ts";
 import { builtInFigures, machineFigures, type Figures } from "./figures.ts";
-import { endOfList, readClock, readItems, writeClock } from "./journal/items.ts";
+import { endOfList, readClock, readItems, writeClock, writeItem } from "./batches/items.ts";
 import { Machines, type FailedBegin, type Running } from "./machines.ts";
 import { needsCode, Queries, readAsked } from "./queries.ts";
 import { Quota } from "./quota.ts";
 import { isCommand, readRequest, Requests } from "./requests.ts";
 import { Invocations } from "./invocations.ts";
+import { Rows } from "./rows.ts";
 import type { ExecutorHost, Turn, TurnResult } from "./turn.ts";
 
 /** Requests, reads and timers each get this long in a turn, so none keeps the others waiting. */
@@ -24,6 +25,8 @@ const sliceBytes = 1024 * 1024;
 const maxSliceCount = 5000;
 /** When it looks again at timers that wait for code. */
 const lackingMs = 1000;
+/** When it looks again whether the feed has caught up with the store. */
+const aheadMs = 2;
 const maxNotices = 3;
 
 /** @typeParam BuiltInFigures what its built-in machines together tell operators */
@@ -31,11 +34,14 @@ export class Executor<BuiltInFigures extends object = object> {
   readonly #host: ExecutorHost;
   readonly #clock: Clock;
   readonly #invocations: Invocations;
+  readonly #rows: Rows;
   readonly #machines: Machines;
   readonly #quota: Quota;
   readonly #requests: Requests;
   readonly #queries: Queries;
   #feed: Uint8Array[] = [];
+  /** Whether the feed has brought rows that the machines do not have yet. */
+  #hasNews = false;
   #epoch = 0;
   /** What this turn has produced so far. */
   readonly #batch = new ByteWriter();
@@ -52,12 +58,14 @@ export class Executor<BuiltInFigures extends object = object> {
     const notify = (notice: string): void => void (this.#notices.length < maxNotices && this.#notices.push(notice));
     const clock = new Clock(host);
     const invocations = new Invocations(host, notify);
-    const machines = new Machines(builtIn, code, invocations, this.#batch, notify);
+    const rows = new Rows(host.openRows ?? noStore, host.cacheBytes);
+    const machines = new Machines(builtIn, code, invocations, rows, this.#batch, notify);
     const commands = new Commands(machines, clock, host.random);
     const quota = new Quota(machines, host.heapBytes);
     this.#host = host;
     this.#clock = clock;
     this.#invocations = invocations;
+    this.#rows = rows;
     this.#machines = machines;
     this.#quota = quota;
     this.#requests = new Requests({ machines, commands, invocations, quota, notify });
@@ -88,8 +96,33 @@ export class Executor<BuiltInFigures extends object = object> {
 
   /** If this throws, the executor cannot go on. */
   turn(turn: Turn): TurnResult {
-    const hasFollowed = this.#follow(turn);
-    const isInCharge = turn.isFed && turn.epoch > 0;
+    this.#follow(turn);
+    this.#machines.mayBegin = false;
+    try {
+      if (!turn.isFed) return this.#idle(Infinity);
+      if (!this.#rows.begin(turn.place)) return this.#idle(aheadMs);
+      const result = this.#work(turn);
+      this.#rows.requireSound();
+      return result;
+    } catch (failure) {
+      const { fault } = this.#rows;
+      if (fault === undefined) throw failure;
+      return { ...this.#idle(Infinity), fault: { isDamage: fault.name === "RowsDamaged", detail: fault.message } };
+    } finally {
+      this.#rows.end();
+    }
+  }
+
+  #idle(wakeInMs: number): TurnResult {
+    const nothing = { requests: 0, reads: 0, batch: new Uint8Array(0), answers: [], lacks: [], notices: [] };
+    return { ...nothing, wakeInMs, code: this.code, limitBytes: this.#host.heapBytes };
+  }
+
+  #work(turn: Turn): TurnResult {
+    const hasFollowed = this.#hasNews;
+    if (hasFollowed) this.#machines.follow();
+    this.#hasNews = false;
+    const isInCharge = turn.epoch > 0;
     this.#machines.mayBegin = isInCharge;
     this.#unmet = turn.unmet;
     this.#quota.quotaBytes = turn.quotaBytes;
@@ -104,11 +137,13 @@ export class Executor<BuiltInFigures extends object = object> {
       return true;
     });
     const loaded = isInCharge ? [...this.#machines.loaded] : [];
-    const answers = this.#queries.endTurn(hasFollowed || loaded.some(({ writes }) => writes.length > 0));
+    const answers = this.#queries.endTurn(
+      hasFollowed || this.#rows.dirtyBytes > 0 || loaded.some(({ writes }) => writes.length > 0),
+    );
     const nowMs = this.#host.nowMs();
     this.#invocations.stopTiming(nowMs);
     for (const data of loaded) data.endTurn(this.#batch, nowMs, this.#host.pieceBytes);
-    const wakeAtMs = loaded.some(({ isRebasing }) => isRebasing) ? nowMs : Math.min(timerAtMs, this.#queries.wakeAtMs);
+    const wakeAtMs = loaded.some(({ isBusy }) => isBusy) ? nowMs : Math.min(timerAtMs, this.#queries.wakeAtMs);
     return {
       requests,
       reads,
@@ -122,15 +157,16 @@ export class Executor<BuiltInFigures extends object = object> {
     };
   }
 
-  /** Returns whether the machines may have changed. */
-  #follow({ isFresh, feed, isFed, epoch, aborts }: Turn): boolean {
+  #follow({ isFresh, feed, isFed, epoch, aborts, place }: Turn): void {
     if (isFresh) {
       this.#feed = [];
+      this.#batch.clear();
+      this.#lacks.length = 0;
+      this.#notices.length = 0;
+      this.#rows.clear(place);
       this.#machines.clear();
       this.#queries.clear();
     }
-    // A new epoch has made the journals drop an incomplete base.
-    if (epoch !== this.#epoch) for (const data of this.#machines.loaded) data.abandonRebase();
     // Its figures count only the calls of that epoch.
     if (epoch !== this.#epoch) this.#invocations.takeUsage();
     this.#epoch = epoch;
@@ -141,23 +177,24 @@ export class Executor<BuiltInFigures extends object = object> {
     while (reader.offset < sizeBytes) {
       for (const item of readItems(reader)) {
         if (item.kind === "time") this.#clock.reach(readClock(item.body));
-        else this.#machines.follow(item);
+        if (item.kind !== "rows") continue;
+        this.#rows.follow(item.body);
+        this.#hasNews = true;
       }
     }
     this.#invocations.remember(aborts);
-    return sizeBytes > 0;
   }
 
   /** Returns how many it has taken before the slice ended, or `take` returned false. */
   #slice<Work>(work: Iterable<Work>, take: (each: Work) => boolean): number {
     const endMs = this.#host.nowMs() + sliceMs;
-    const endBytes = this.#batch.length + sliceBytes;
+    const endBytes = this.#batchBytes + sliceBytes;
     const { abortedCount } = this.#invocations;
     let count = 0;
     for (const each of work) {
       if (!take(each)) break;
       count += 1;
-      if (this.#host.nowMs() >= endMs || this.#batch.length >= endBytes || count >= maxSliceCount) break;
+      if (this.#host.nowMs() >= endMs || this.#batchBytes >= endBytes || count >= maxSliceCount) break;
       // The next invocation is likely to be aborted too, which would undo this turn again.
       if (this.#invocations.abortedCount > abortedCount) break;
     }
@@ -202,13 +239,23 @@ export class Executor<BuiltInFigures extends object = object> {
     return this.#host.nowMs() + nextInMs;
   }
 
+  get #batchBytes(): number {
+    return this.#batch.length + this.#rows.dirtyBytes;
+  }
+
   #takeBatch(): Uint8Array {
     const batch = this.#batch;
+    const block = this.#rows.takeBlock();
+    if (block !== undefined) writeItem(batch, "rows", "", block);
     if (batch.length === 0) return new Uint8Array(0);
     writeClock(batch, this.#clock.read());
     batch.raw(endOfList);
     return batch.take(Math.min(batch.length, sliceBytes));
   }
+}
+
+function noStore(place: string): never {
+  throw new Error(`this executor cannot open the rows at ${place}`);
 }
 
 function* dueIds({ data: { timers } }: Running, nowMs: number): Generator<number, undefined> {

@@ -6,9 +6,21 @@ export { Executor } from "./executor.ts";
 export type { Figures, MachineFigures } from "./figures.ts";
 export { inspectionName, type MachineSummary } from "./inspection.ts";
 export type { StateEntry, StateKey, StatePage, StateRequest, ValueKind, ValueSummary } from "./state-pages.ts";
-export { endOfList, readClock, readItems, readReply, type Item } from "./journal/items.ts";
-export { journalKind, Journals } from "./journal/journals.ts";
+export {
+  beginItem,
+  endOfList,
+  readClock,
+  readItems,
+  readReply,
+  readSummary,
+  writeClock,
+  writeSummary,
+} from "./batches/items.ts";
+export type { Item, ItemKind, Summary } from "./batches/items.ts";
+export { batchKind, MachineData } from "./batches/machine-data.ts";
 export { faultOfNames, isDefinitions } from "./machine-list.ts";
+export { Journal } from "./journal.ts";
+export { Rows } from "./rows.ts";
 export { Machine, type Roots } from "./machine.ts";
 export type { FailedBegin } from "./machines.ts";
 export { TestNode, type TestTurn } from "./test-node.ts";

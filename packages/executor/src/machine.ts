@@ -2,7 +2,8 @@
 import { partBytes } from "@synod/replica/internal";
 import { Holders, readValue, ValueWriter, applyWrites } from "@synod/values/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
-import { beginItem, writeItem, writeSummary, type Summary } from "./journal/items.ts";
+import { writeSummary, type Summary } from "./batches/items.ts";
+import type { Journal } from "./journal.ts";
 import { TimerHeap, type Timers } from "./timer-heap.ts";
 
 export type Roots = readonly [state: object, timers: Timers];
@@ -35,7 +36,8 @@ export class Machine {
   /** The writes of this turn. */
   readonly writes = new ByteWriter();
   readonly #reader = new ByteReader(this.writes.memory);
-  #journal: { baseBytes: number; writesBytes: number; sizeAtBase: number; basedAtMs: number };
+  #journal: Journal;
+  #counted: { baseBytes: number; writesBytes: number; sizeAtBase: number; basedAtMs: number };
   #rebase:
     | {
         readonly value: ValueWriter;
@@ -46,27 +48,33 @@ export class Machine {
       }
     | undefined;
 
-  /** @throws DecodeError */
-  constructor(name: string, base: Uint8Array) {
-    this.name = name;
+  /** Loads the objects. @param base that of the journal, if it is at hand @throws DecodeError */
+  constructor(journal: Journal, base = journal.readBase()) {
+    this.name = journal.name;
     // Only roots are written as a base.
     this.roots = readValue(new ByteReader(base), undefined, this.holders.add) as Roots;
     this.timers = new TimerHeap(this.roots[1]);
-    this.#journal = { baseBytes: base.length, writesBytes: 0, sizeAtBase: 0, basedAtMs: -Infinity };
+    this.#journal = journal;
+    this.#counted = { baseBytes: base.length, writesBytes: 0, sizeAtBase: 0, basedAtMs: -Infinity };
+    this.#follow(journal, undefined);
   }
 
-  get isRebasing(): boolean {
-    return this.#rebase !== undefined;
+  get journal(): Journal {
+    return this.#journal;
+  }
+
+  /** Whether it has work for the next turn. */
+  get isBusy(): boolean {
+    return this.#rebase !== undefined || this.#journal.hasOldEntries;
   }
 
   get summary(): Summary {
     return { version: this.version, sizeBytes: this.sizeBytes, timers: this.roots[1].byId.size };
   }
 
-  /** Applies writes that the journal has. */
-  follow(writes: Uint8Array): void {
-    this.#journal.writesBytes += writes.length;
-    this.#apply(new ByteReader(writes));
+  /** Applies what another executor has added to its journal. */
+  follow(journal: Journal): void {
+    this.#follow(journal, this.#journal);
   }
 
   /** Applies `writes` from an offset on. So the objects are always what a later load of the journal gives. */
@@ -76,30 +84,36 @@ export class Machine {
     this.#apply(this.#reader);
   }
 
-  abandonRebase(): void {
-    this.#rebase = undefined;
-  }
-
-  /** Adds the changes of this turn to its batch, and a piece of the next base if the journal needs one. */
+  /** Adds the changes of this turn to the journal, and a piece of the next base if that needs one. */
   endTurn(batch: ByteWriter, nowMs: number, pieceBytes = defaultPieceBytes): void {
     const { length: writesBytes } = this.writes;
-    const start = batch.length;
-    if (writesBytes > 0) writeItem(batch, "writes", this.name, this.writes.take(Math.min(2 * writesBytes, partBytes)));
-    this.#journal.writesBytes += writesBytes;
+    const journal = this.#journal;
+    if (writesBytes === 0 && !this.isBusy) return;
+    if (writesBytes > 0) journal.addWrites(this.writes.take(Math.min(2 * writesBytes, partBytes)));
+    this.#counted.writesBytes += writesBytes;
     if (this.#rebase !== undefined) this.#rebase.writesBytes += writesBytes;
     else if (this.#needsBase(nowMs, pieceBytes)) {
       const value = new ValueWriter(this.roots);
       const holders = new Holders();
       value.onShared = holders.add;
       this.#rebase = { value, holders, sizeBefore: this.sizeBytes, baseBytes: 0, writesBytes: 0 };
-      beginItem(batch, "rebase", this.name);
+      journal.beginBase();
     }
-    this.#writePiece(batch, Math.max(pieceBytes, rebaseSpeed * Math.min(writesBytes, pieceBytes)), nowMs);
-    if (batch.length > start) this.summarize(batch);
+    this.#writePiece(Math.max(pieceBytes, rebaseSpeed * Math.min(writesBytes, pieceBytes)), nowMs);
+    journal.deleteOldEntries();
+    journal.save(this.summary);
+    writeSummary(batch, this.name, this.summary);
   }
 
-  summarize(batch: ByteWriter): void {
-    writeSummary(batch, this.name, this.summary);
+  #follow(journal: Journal, earlier: Journal | undefined): void {
+    for (const writes of journal.readWrites(earlier)) {
+      this.#counted.writesBytes += writes.length;
+      this.#apply(new ByteReader(writes));
+    }
+    this.#journal = journal;
+    this.#rebase = undefined;
+    this.version = journal.summary.version;
+    this.sizeBytes = journal.summary.sizeBytes;
   }
 
   #apply(writeSets: ByteReader): void {
@@ -115,29 +129,28 @@ export class Machine {
   };
 
   #needsBase(nowMs: number, pieceBytes: number): boolean {
-    const journal = this.#journal;
-    const { baseBytes, writesBytes, basedAtMs } = journal;
-    journal.sizeAtBase ||= this.sizeBytes;
+    const counted = this.#counted;
+    const { baseBytes, writesBytes, basedAtMs } = counted;
+    counted.sizeAtBase ||= this.sizeBytes;
     if (writesBytes === 0) return false;
-    const hasShrunk = baseBytes > pieceBytes && this.sizeBytes < journal.sizeAtBase / 2;
+    const hasShrunk = baseBytes > pieceBytes && this.sizeBytes < counted.sizeAtBase / 2;
     const mayRecount = this.needsRecount && nowMs > basedAtMs + recountMs + baseBytes / recountBytesPerMs;
     return writesBytes > Math.max(baseBytes * writesShare, minWritesPieces * pieceBytes) || hasShrunk || mayRecount;
   }
 
-  #writePiece(batch: ByteWriter, pieceBytes: number, nowMs: number): void {
+  #writePiece(pieceBytes: number, nowMs: number): void {
     const rebase = this.#rebase;
     if (rebase === undefined) return;
-    beginItem(batch, "piece", this.name);
-    const start = batch.length;
-    const isComplete = rebase.value.write(batch, start + pieceBytes);
-    batch.setU32(start - 4, batch.length - start);
-    rebase.baseBytes += batch.length - start;
+    const piece = new ByteWriter();
+    const isComplete = rebase.value.write(piece, pieceBytes);
+    this.#journal.addPiece(piece.view());
+    rebase.baseBytes += piece.length;
     if (!isComplete) return;
-    beginItem(batch, "rebased", this.name);
+    this.#journal.endBase();
     const { value, sizeBefore, baseBytes, writesBytes } = rebase;
     this.sizeBytes += value.sizeBytes - sizeBefore;
     this.holders = rebase.holders;
-    this.#journal = { baseBytes, writesBytes, sizeAtBase: value.sizeBytes, basedAtMs: nowMs };
+    this.#counted = { baseBytes, writesBytes, sizeAtBase: value.sizeBytes, basedAtMs: nowMs };
     this.#rebase = undefined;
     this.needsRecount = false;
   }

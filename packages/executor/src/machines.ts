@@ -1,10 +1,11 @@
 /** The machines of an executor: their data, and the code that this node has for them. A machine begins or migrates at its first call. */
 import type { BuiltInMachine, MachineDefinition, Need } from "@synod/machines/internal";
 import { messageOf, RefusalError, utf8 } from "@synod/replica/internal";
-import { noLimit, writeExact } from "@synod/values/internal";
-import { ByteWriter, crc32c } from "@synod/wire";
-import { ForeignMachine } from "./foreign-machine.ts";
-import { beginItem, readSummary, writeItem, type Item, type Summary } from "./journal/items.ts";
+import { noLimit, readValue, writeExact } from "@synod/values/internal";
+import { ByteReader, ByteWriter, crc32c } from "@synod/wire";
+import { beginItem, writeSummary, type Summary } from "./batches/items.ts";
+import { Journal } from "./journal.ts";
+import type { Rows } from "./rows.ts";
 import { Machine, type Roots } from "./machine.ts";
 import { firstRoots, migratedRoots } from "./migration.ts";
 import type { Invocations } from "./invocations.ts";
@@ -21,7 +22,15 @@ export interface FailedBegin extends Need {
   readonly reason: string;
 }
 
+/** A machine whose code this node lacks. Its objects are loaded only when somebody inspects them. */
+interface Foreign {
+  readonly journal: Journal;
+  readonly summary: Summary;
+  data?: Machine;
+}
+
 export class Machines {
+  readonly rows: Rows;
   readonly builtIn: ReadonlyMap<string, BuiltInMachine>;
   readonly #invocations: Invocations;
   readonly #batch: ByteWriter;
@@ -31,7 +40,7 @@ export class Machines {
   readonly #failures = new Map<string, FailedBegin>();
   readonly #loaded = new Map<string, Machine>();
   /** The machines whose code this node lacks. */
-  readonly #foreign = new Map<string, ForeignMachine>();
+  readonly #foreign = new Map<string, Foreign>();
   readonly #running = new Map<string, Running>();
 
   /** Only the executor in charge may let a machine begin or migrate. */
@@ -42,12 +51,14 @@ export class Machines {
     builtIn: readonly BuiltInMachine[],
     code: readonly MachineDefinition[],
     invocations: Invocations,
+    rows: Rows,
     batch: ByteWriter,
     notify: (notice: string) => void,
   ) {
     this.builtIn = new Map(builtIn.map((each) => [each.definition.name, each]));
     for (const each of [...builtIn.map(({ definition }) => definition), ...code]) this.#code.set(each.name, each);
     this.#invocations = invocations;
+    this.rows = rows;
     this.#batch = batch;
     this.#notify = notify;
   }
@@ -102,25 +113,26 @@ export class Machines {
   /** The state as it is stored, with or without its code. A machine that has not begun does so. */
   stateOf(name: string): object | undefined {
     if (this.summaryOf(name) === undefined) this.prepare({ machine: name, version: 0 });
-    return (this.#loaded.get(name) ?? this.#foreign.get(name)?.load())?.roots[0];
+    const foreign = this.#foreign.get(name);
+    return (foreign === undefined ? this.#loaded.get(name) : (foreign.data ??= new Machine(foreign.journal)))?.roots[0];
   }
 
   clear(): void {
     for (const each of [this.#loaded, this.#foreign, this.#running]) each.clear();
   }
 
-  /** Applies an item that another executor has written. Pieces of a base would only repeat what it has. */
-  follow(item: Item): void {
-    const { kind, machine: name, body } = item;
-    if (kind === "base" || kind === "remove") this.#forget(name);
-    if (kind === "base" && this.#code.has(name)) this.#loaded.set(name, new Machine(name, body));
-    else if (kind === "base") this.#foreign.set(name, new ForeignMachine(name, body));
-    const data = this.#loaded.get(name);
-    if (data === undefined) return this.#foreign.get(name)?.follow(item);
-    if (kind === "writes") data.follow(body);
-    if (kind !== "summary") return;
-    const { version, sizeBytes } = readSummary(body);
-    Object.assign(data, { version, sizeBytes });
+  /** Loads what other executors have written to the rows. */
+  follow(): void {
+    const journals = new Map(Journal.all(this.rows).map((journal) => [journal.name, journal]));
+    for (const [name, data] of this.#loaded)
+      if (journals.get(name)?.continues(data.journal) !== true) this.#forget(name);
+    this.#foreign.clear();
+    for (const [name, journal] of journals) {
+      const data = this.#loaded.get(name);
+      if (data !== undefined) data.follow(journal);
+      else if (this.#code.has(name)) this.#loaded.set(name, new Machine(journal));
+      else this.#foreign.set(name, { journal, summary: journal.summary });
+    }
   }
 
   /** The machine, if it can run a call without beginning or migrating. */
@@ -164,6 +176,7 @@ export class Machines {
     if (this.#code.has(name) || this.#failures.has(name)) {
       throw new RefusalError(`the nodes still have the machine ${name}; take it out of their option machines first`);
     }
+    this.#foreign.get(name)?.journal.remove();
     if (!this.#foreign.delete(name)) return false;
     beginItem(this.#batch, "remove", name);
     return true;
@@ -184,19 +197,20 @@ export class Machines {
     const roots = (): Roots =>
       old === undefined
         ? firstRoots(code)
-        : migratedRoots(code, new Machine(name, baseOf(old.roots).base).roots, old.version);
+        : migratedRoots(code, readValue(new ByteReader(baseOf(old.roots).base)) as Roots, old.version);
     try {
-      const { base, sizeBytes } = this.#invocations.run(
-        [invocationKind.begin, crc32c(utf8(name)), version],
-        name,
-        call,
-        () => baseOf(roots()),
-      );
-      const data = Object.assign(new Machine(name, base), { version, sizeBytes });
-      this.#loaded.set(name, data);
-      writeItem(this.#batch, "base", name, base);
-      data.summarize(this.#batch);
+      // A command that calls this machine may still be undone.
+      this.rows.lastingly(() => {
+        const invocation = [invocationKind.begin, crc32c(utf8(name)), version] as const;
+        const { base, sizeBytes, timers } = this.#invocations.run(invocation, name, call, () => baseOf(roots()));
+        const journal = old?.journal ?? new Journal(this.rows, name);
+        journal.begin(base);
+        journal.save({ version, sizeBytes, timers });
+        this.#loaded.set(name, new Machine(journal, base));
+        writeSummary(this.#batch, name, journal.summary);
+      });
     } catch (failure) {
+      this.rows.requireSound();
       const reason = `${call} failed: ${messageOf(failure)}; correct it, and start the nodes again`;
       this.#failures.set(name, { machine: name, version, reason });
       this.#notify(`version ${version} of the machine ${name} cannot begin: ${reason}`);
@@ -207,8 +221,8 @@ export class Machines {
 }
 
 /** @throws TypeError if they are not plain data */
-function baseOf(roots: Roots): { readonly base: Uint8Array; readonly sizeBytes: number } {
+function baseOf(roots: Roots): { readonly base: Uint8Array; readonly sizeBytes: number; readonly timers: number } {
   const base = new ByteWriter();
   const sizeBytes = writeExact(base, roots, noLimit, [["state", roots[0]]]);
-  return { base: base.view(), sizeBytes };
+  return { base: base.view(), sizeBytes, timers: roots[1].byId.size };
 }

@@ -5,7 +5,7 @@ import { beginDone, EntryHeader, messageOf, RefusalError, utf8, utf8Text } from 
 import { copyOf, readValue } from "@synod/values/internal";
 import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
 import type { Commands } from "./commands.ts";
-import { writeReply } from "./journal/items.ts";
+import { writeReply } from "./batches/items.ts";
 import type { Machines, Running } from "./machines.ts";
 import { writeAnswer, writeError } from "./outcome.ts";
 import { timerShare, type Quota } from "./quota.ts";
@@ -87,7 +87,7 @@ export class Requests {
   }
 
   runTimer(running: Running, id: number): void {
-    const { commands, invocations } = this.#parts;
+    const { commands } = this.#parts;
     const { name } = running.data;
     const { command, input } = running.data.roots[1].byId.get(id) ?? { command: "", input: undefined };
     const withoutTimer = (): Transaction => {
@@ -97,7 +97,7 @@ export class Requests {
     };
     let commit: () => void;
     try {
-      commit = invocations.run([invocationKind.timer, crc32c(utf8(name)), id], name, command, () => {
+      commit = this.#invoke([invocationKind.timer, crc32c(utf8(name)), id], name, command, () => {
         const transaction = withoutTimer();
         commands.run(transaction, running, command, copyOf(input));
         return this.#prepare(transaction, name, command, timerShare);
@@ -124,7 +124,7 @@ export class Requests {
   }
 
   #call(call: Call, invocation: Invocation): void {
-    const { machines, commands, invocations } = this.#parts;
+    const { machines, commands } = this.#parts;
     const reply = this.#reply;
     if (call instanceof DecodeError) throw call;
     if (typeof call === "string") return writeAnswer(reply, machines.remove(call));
@@ -134,7 +134,7 @@ export class Requests {
     const start = reply.length;
     let commit: () => void;
     try {
-      commit = invocations.run(invocation, machine, name, () => {
+      commit = this.#invoke(invocation, machine, name, () => {
         const transaction = new Transaction();
         writeAnswer(reply, commands.run(transaction, running, name, input));
         return this.#prepare(transaction, machine, name, 1);
@@ -145,6 +145,12 @@ export class Requests {
       return writeError(reply, thrown, running.code);
     }
     commit();
+  }
+
+  /** Rows are written at once, and undone if the command fails. Objects change only when the returned function is called. */
+  #invoke(invocation: Invocation, machine: string, command: string, prepare: () => () => void): () => void {
+    const { invocations, machines } = this.#parts;
+    return machines.rows.atomically(() => invocations.run(invocation, machine, command, prepare));
   }
 
   /** A request may have a thousand calls of one command, and each would stop all machines for the whole time limit. */

@@ -1,9 +1,12 @@
 /** For unit tests: an executor that is always in charge, in the caller's thread. Each of its batches is chosen at once. */
 import type { BuiltInMachine, MachineDefinition, Need } from "@synod/machines/internal";
+import { MemoryRows, ReplicaRows } from "@synod/rows/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { Executor } from "./executor.ts";
-import { encodeClaim, encodePart, Journals } from "./journal/journals.ts";
+import { encodeClaim, encodePart, MachineData } from "./batches/machine-data.ts";
 import type { ExecutorHost, Turn, TurnResult } from "./turn.ts";
+
+const place = "memory";
 
 type Clocks = Pick<ExecutorHost, "wallClock" | "nowMs">;
 
@@ -13,12 +16,13 @@ export interface TestTurn extends TurnResult {
 }
 
 export class TestNode<BuiltInFigures extends object = object> {
-  readonly journals = new Journals();
+  readonly data = new MachineData(new ReplicaRows(new MemoryRows(place)));
   readonly #builtIn: readonly BuiltInMachine<BuiltInFigures>[];
   readonly #clocks: Clocks;
   readonly #quotaBytes: number;
   #executor: Executor<BuiltInFigures>;
   #isFresh = true;
+  #turns = 0;
   /** There is no other node that could have this code. */
   readonly #unmet: Need[] = [];
 
@@ -38,34 +42,44 @@ export class TestNode<BuiltInFigures extends object = object> {
     return this.#executor;
   }
 
-  /** The next executor has only what the journals have. */
+  /** The next executor has only what was chosen. */
   restart(machines: readonly MachineDefinition[]): void {
     this.#executor = this.#takeCharge(machines);
     this.#isFresh = true;
   }
 
   turn({ requests, reads, aborts = [] }: Pick<Turn, "requests" | "reads"> & Partial<Pick<Turn, "aborts">>): TestTurn {
-    const journals = this.journals;
+    const data = this.data;
     const isFresh = this.#isFresh;
-    const { epoch } = journals;
-    const feed = { isFresh, feed: isFresh ? journals.items : [], isFed: true };
-    const terms = { epoch, quotaBytes: this.#quotaBytes, unmet: this.#unmet, aborts };
+    const { epoch } = data;
+    const feed = { isFresh, feed: isFresh ? data.feed : [], isFed: true };
+    const terms = {
+      epoch,
+      quotaBytes: this.#quotaBytes,
+      rowLimitBytes: this.#quotaBytes,
+      place,
+      unmet: this.#unmet,
+      aborts,
+    };
     const result = this.#executor.turn({ ...feed, ...terms, requests, reads });
     const { batch: bytes, lacks } = result;
     this.#isFresh = false;
     this.#unmet.push(...lacks);
-    const part = { epoch, number: journals.parts + 1, isLast: true, bytes };
+    const part = { epoch, number: data.parts + 1, isLast: true, bytes };
     if (bytes.length > 0) this.#apply((command) => encodePart(command, part));
-    const replies = journals.takeReplies().map(({ reply }) => reply);
+    // Like a real store, this one lags behind by some turns.
+    data.rows.commitIfDue(100 * this.#turns++);
+    const replies = data.takeReplies().map(({ reply }) => reply);
     return { ...result, replies, wakeInMs: lacks.length > 0 ? 0 : result.wakeInMs };
   }
 
   #takeCharge(machines: readonly MachineDefinition[]): Executor<BuiltInFigures> {
-    this.#apply((command) => encodeClaim(command, this.journals.epoch, 1));
+    this.#apply((command) => encodeClaim(command, this.data.epoch, 1));
     return new Executor(this.#builtIn, machines, {
       ...this.#clocks,
       random: Math.random,
       heapBytes: Infinity,
+      openRows: () => this.data.rows.store,
       enter: () => undefined,
     });
   }
@@ -73,6 +87,6 @@ export class TestNode<BuiltInFigures extends object = object> {
   #apply(write: (command: ByteWriter) => void): void {
     const command = new ByteWriter();
     write(command);
-    this.journals.apply(new ByteReader(command.view()));
+    this.data.apply(new ByteReader(command.view()));
   }
 }

@@ -1,5 +1,6 @@
 /** What a dispatcher and its executor tell each other. The executor speaks only in answer to a turn, and has one turn at a time. */
 import type { Need } from "@synod/machines/internal";
+import type { RowSource } from "@synod/rows/internal";
 
 export interface Read {
   readonly client: number;
@@ -33,6 +34,10 @@ export interface Turn {
   readonly reads: readonly Read[];
   /** What the quota leaves for all machines together. */
   readonly quotaBytes: number;
+  /** What all rows may take. */
+  readonly rowLimitBytes: number;
+  /** Where the node's rows are. Undefined if they are in its replica's memory, and the feed brings all of them. */
+  readonly place: string | undefined;
   /** No other node can take these over, so their calls are refused. */
   readonly unmet: readonly Need[];
   readonly aborts: readonly Abort[];
@@ -56,6 +61,8 @@ export interface TurnResult {
   readonly limitBytes: number;
   /** Failures that no caller gets. */
   readonly notices: readonly string[];
+  /** Set if it could not read the rows. Then nothing else of this turn counts, and the feed must begin anew. */
+  readonly fault?: { readonly isDamage: boolean; readonly detail: string };
 }
 
 export interface ExecutorHost {
@@ -66,6 +73,10 @@ export interface ExecutorHost {
   readonly random: () => number;
   /** What the objects of all machines may take of its heap. */
   readonly heapBytes: number;
+  /** Opens the rows at the `place` of a turn. A host whose turns have none may leave it out. */
+  readonly openRows?: ((place: string) => RowSource) | undefined;
+  /** In place of the size of the cache of rows. */
+  readonly cacheBytes?: number | undefined;
   /** In place of the size of a piece of a new base, and of the fewest writes that are worth one. */
   readonly pieceBytes?: number | undefined;
   /** Called before each invocation, and with the kind 0 after it. */

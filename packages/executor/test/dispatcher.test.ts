@@ -5,7 +5,7 @@ import { newStore } from "@synod/store/internal";
 import { expect, test } from "vitest";
 import { Batches } from "../src/dispatcher/batches.ts";
 import { Dispatcher } from "../src/dispatcher/dispatcher.ts";
-import { endOfList } from "../src/journal/items.ts";
+import { endOfList } from "../src/batches/items.ts";
 import type { Turn, TurnResult } from "../src/turn.ts";
 
 const sender = { client: addressOf("client", 7), replyTo: 1 };

@@ -4,7 +4,7 @@ import type { BuiltInMachine, MachineDefinition } from "@synod/machines/internal
 import { addressOf } from "@synod/protocol";
 import { numberRead, PartsReader, QueryWriter, ReplyReader, RequestWriter } from "@synod/replica/internal";
 import { ByteReader } from "@synod/wire";
-import { readItems, type ItemKind } from "../src/journal/items.ts";
+import { readItems, type ItemKind } from "../src/batches/items.ts";
 import { TestNode, type TestTurn } from "../src/test-node.ts";
 import type { Abort, Read } from "../src/turn.ts";
 
@@ -57,7 +57,7 @@ export function oneExecutor<Figures extends object>(
       while (turn().wakeInMs === 0);
     },
     takeFigures: () => node.executor.takeFigures(),
-    timers: () => node.journals.summaryOf(machine)?.timers,
+    timers: () => node.data.summaryOf(machine)?.timers,
     /** Continues with a new executor that has only the journals. */
     restart: () => node.restart([definition]),
   };

@@ -1,10 +1,12 @@
-import { journalKind } from "@synod/executor/internal";
+import { batchKind } from "@synod/executor/internal";
 import { hasCallOfKind } from "@synod/replica/internal";
 import { timeKind } from "./log-time.ts";
+import { journalKind } from "./migrations/journals/journals.ts";
 import { convertKind, earlierKind } from "./migrations/kinds.ts";
 
 const leaderKinds: ReadonlySet<number> = new Set([
   ...Object.values(timeKind),
+  ...Object.values(batchKind),
   ...Object.values(journalKind),
   earlierKind.activate,
   convertKind,

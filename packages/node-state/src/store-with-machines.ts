@@ -1,12 +1,13 @@
 /**
- * The state machine of a cluster: the store, the time in the log, the sections, and the journals of the defined machines.
+ * The state machine of a cluster: the store, the time in the log, the sections, and the data of the defined machines.
  *
  * Every state begins in the form of earlier releases, because their logs begin with the same empty state. The first command that those
  * releases do not know converts it. In a new cluster, that is the first command of all.
  */
-import { Journals } from "@synod/executor/internal";
+import { batchKind, MachineData } from "@synod/executor/internal";
 import { RefusalError, unnamedWrites } from "@synod/replica/internal";
 import type { DueCommand, DueHost, Recent, StateMachine, Touch } from "@synod/replica/internal";
+import { ReplicaRows } from "@synod/rows/internal";
 import { queryKind, storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import type { ByteReader, ByteWriter } from "@synod/wire";
 import { dueMark } from "./due-mark.ts";
@@ -14,6 +15,8 @@ import { DueTimes } from "./due-times.ts";
 import { timeKind, type TimeSource } from "./log-time.ts";
 import type { EarlierCodeOf } from "./migrations/earlier-code.ts";
 import { EarlierMachines } from "./migrations/earlier-machines.ts";
+import { Journals } from "./migrations/journals/journals.ts";
+import { toRows } from "./migrations/journals/to-rows.ts";
 import { convertKind, earlierKind } from "./migrations/kinds.ts";
 import { backupSection, type BackupState } from "./sections/backup-state.ts";
 import { sectionKind } from "./sections/calls.ts";
@@ -44,6 +47,8 @@ const otherKinds: ReadonlySet<number> = new Set([
 export class StoreWithMachines implements StateMachine {
   readonly name = storeMachine;
   readonly store: KeyValueMachine;
+  /** Replace it before the first command, to keep the rows elsewhere than in memory. */
+  rows = new ReplicaRows();
   readonly #host: MachinesHost;
   readonly #times: DueTimes;
   #state: State = new EarlierMachines();
@@ -68,9 +73,19 @@ export class StoreWithMachines implements StateMachine {
     return this.#state.nowMs;
   }
 
-  /** Undefined before the conversion, and another object after `restore`. */
-  get journals(): Journals | undefined {
-    return this.#state instanceof EarlierMachines ? undefined : this.#state.journals;
+  /** Undefined before the first claim of an executor, and another object after `restore`. */
+  get data(): MachineData | undefined {
+    const { machines } = this;
+    return machines instanceof MachineData ? machines : undefined;
+  }
+
+  /** Undefined before the conversion. */
+  get machines(): MachineData | Journals | undefined {
+    return this.#state instanceof EarlierMachines ? undefined : this.#state.machines;
+  }
+
+  get hasMachines(): boolean {
+    return this.machines?.isEmpty === false;
   }
 
   /** What the store leaves of the quota for all machines together. */
@@ -109,16 +124,13 @@ export class StoreWithMachines implements StateMachine {
       case earlierKind.activate:
         return this.#earlier().activate(command, this.store.storeVersion);
       default:
-        if (Journals.takes(kind)) {
-          this.#converted().journals.apply(command);
-          return this.#countMachines();
-        }
+        if (isOfExecutor(kind)) return this.#applyOfExecutor(kind, command);
         return this.store.apply(command, reply, slot, this.#state.nowMs);
     }
   }
 
-  takeReplies(): ReturnType<Journals["takeReplies"]> {
-    return this.journals?.takeReplies() ?? noReplies;
+  takeReplies(): ReturnType<MachineData["takeReplies"]> {
+    return this.machines?.takeReplies() ?? noReplies;
   }
 
   query(query: ByteReader, reply: ByteWriter, recent?: Recent): void {
@@ -147,7 +159,7 @@ export class StoreWithMachines implements StateMachine {
     if (kind === timeKind.time || kind === timeKind.timeIfDue) {
       // Keys may have expired.
       if (this.store.storeVersion >= 3) touch(undefined, true);
-    } else if (!otherKinds.has(kind) && !Journals.takes(kind)) this.store.touches(command, touch);
+    } else if (!otherKinds.has(kind) && !isOfExecutor(kind)) this.store.touches(command, touch);
   };
 
   mayHaveWritten(part: string, slot: number): boolean {
@@ -165,7 +177,7 @@ export class StoreWithMachines implements StateMachine {
   }
 
   restore(parts: Iterable<Uint8Array>): void {
-    const { state, store } = readState(parts);
+    const { state, store } = readState(parts, this.rows);
     this.store.restore(store);
     this.#state = state;
     this.#countMachines();
@@ -179,6 +191,17 @@ export class StoreWithMachines implements StateMachine {
     yield* this.dueOfNode?.(host) ?? [];
     if (hasTime) yield* dueMark(this.marks, this.store.revisions, this.#host);
     return undefined;
+  }
+
+  #applyOfExecutor(kind: number, command: ByteReader): void {
+    const state = this.#converted();
+    if (kind === batchKind.claim && state.machines instanceof Journals)
+      state.machines = toRows(state.machines, this.rows);
+    if (MachineData.takes(kind) !== state.machines instanceof MachineData) {
+      throw new RefusalError("another executor has taken charge");
+    }
+    state.machines.apply(command);
+    this.#countMachines();
   }
 
   #passTime(command: ByteReader, slot: number): void {
@@ -208,7 +231,7 @@ export class StoreWithMachines implements StateMachine {
 
   #countMachines(): void {
     const { revisions } = this.store;
-    if (revisions !== undefined) revisions.quota.machineBytes = Math.ceil(this.journals?.sizeBytes ?? 0);
+    if (revisions !== undefined) revisions.quota.machineBytes = Math.ceil(this.machines?.sizeBytes ?? 0);
   }
 
   #earlier(): EarlierMachines {
@@ -216,6 +239,10 @@ export class StoreWithMachines implements StateMachine {
     this.#state.codeOf = this.#host.earlierCode;
     return this.#state;
   }
+}
+
+function isOfExecutor(kind: number): boolean {
+  return MachineData.takes(kind) || Journals.takes(kind);
 }
 
 const noReplies: readonly never[] = [];

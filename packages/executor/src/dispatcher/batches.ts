@@ -1,8 +1,8 @@
 /** The batches of an executor that are not chosen yet, and the answers that wait for them. */
 import type { Address } from "@synod/protocol";
 import { encodeDue } from "@synod/replica/internal";
-import { endOfList } from "../journal/items.ts";
-import { encodePart, type BatchPart } from "../journal/journals.ts";
+import { endOfList } from "../batches/items.ts";
+import { encodePart, type BatchPart } from "../batches/machine-data.ts";
 
 /** A batch is cut into parts of this size, so that each fits into a slot, and commands of the store come in between. */
 const defaultPartBytes = 256 * 1024;
@@ -44,7 +44,7 @@ export class Batches {
     return this.#options.epoch;
   }
 
-  /** What the executor has, and the journals lack. */
+  /** What the executor has, and the replica lacks. */
   get unchosen(): readonly Uint8Array[] {
     return this.#batches.map(({ bytes }) => bytes);
   }
@@ -78,7 +78,7 @@ export class Batches {
     this.whenChosen(then);
   };
 
-  /** The journals have applied the parts up to this one. */
+  /** The replica has applied the parts up to this one. */
   applied(part: number): void {
     const count = part - (this.#lastPart - this.#parts.length);
     if (count <= 0) return;
@@ -97,7 +97,7 @@ export class Batches {
     this.#propose();
   }
 
-  /** The leader's queue had no room for a part, so the journals will refuse the later ones. */
+  /** The leader's queue had no room for a part, so the replicas will refuse the later ones. */
   overloaded(): void {
     if (this.#proposed === 0 || this.#isOverloaded) return;
     this.#isOverloaded = true;

@@ -1,13 +1,14 @@
 /**
  * Stands between a replica and the executor of its node. On the leader's node, it claims an epoch, gives the executor the calls of
- * clients, and has its batches chosen. If it loses the epoch before that, the executor begins again from the journals. On other
+ * clients, and has its batches chosen. If it loses the epoch before that, the executor begins again from the chosen rows. On other
  * nodes, the executor gets the machines only when a client asks it for an older answer.
  */
 import { isReadForExecutor, type Need } from "@synod/machines/internal";
 import { addressOf, type Address, type Request, type RoleStatus } from "@synod/protocol";
 import type { Transfer } from "@synod/protocol/internal";
 import { encodeDue, type Replica, type Respond } from "@synod/replica/internal";
-import { encodeClaim, type Journals } from "../journal/journals.ts";
+import { RowsDamaged } from "@synod/rows/internal";
+import { encodeClaim, type MachineData } from "../batches/machine-data.ts";
 import type { Abort, Turn, TurnResult } from "../turn.ts";
 import { Batches } from "./batches.ts";
 import { Feed } from "./feed.ts";
@@ -24,8 +25,9 @@ export interface ExecutorLink {
 
 /** What it reads of the replicated state. */
 export interface HostedMachines {
-  /** Undefined while the state has the form of an earlier release. */
-  readonly journals: Journals | undefined;
+  /** Undefined before the first claim, which converts the machines of an earlier release. */
+  readonly data: MachineData | undefined;
+  readonly hasMachines: boolean;
   readonly machineQuotaBytes: number;
 }
 
@@ -44,6 +46,8 @@ export interface DispatcherOptions extends SuccessorsOptions {
   readonly after: (delayMs: number, job: () => void) => void;
   /** Gets failures that no caller gets. */
   readonly notify: (notice: string) => void;
+  /** What all rows may take; no limit by default. */
+  readonly rowLimitBytes?: (() => number) | undefined;
   /** In place of the size into which batches are cut. */
   readonly partBytes?: number | undefined;
 }
@@ -52,6 +56,8 @@ export interface DispatcherOptions extends SuccessorsOptions {
 const soonMs = 300;
 /** How long it waits for a claim or a handover before it repeats that. */
 const repeatMs = 100;
+/** When it looks again whether the disk has caught up with the rows. */
+const diskMs = 10;
 /** The pause after an executor has ended without a call that caused it. */
 const restartMs = 1000;
 /** An executor that is not in charge forgets the machines after this long without a read. */
@@ -66,7 +72,7 @@ export class Dispatcher {
   readonly #requests: WaitingRequests;
   readonly #reads: WaitingReads;
   readonly #successors: Successors;
-  #journals: Journals | undefined;
+  #data: MachineData | undefined;
   /** Whether the proposer has said since its last heartbeat that it does not lead. */
   #isRefused = false;
   #claim: { readonly nonce: number; epoch: number; repeatsAtMs: number } | undefined;
@@ -143,7 +149,7 @@ export class Dispatcher {
     if (this.#isClosed) return;
     const { node, leader, replica, isInDoubt, respond } = this.#options;
     const leads = leader() === node && !this.#isRefused && !isInDoubt() && replica.halted === undefined;
-    this.#followJournals(leads);
+    this.#followData(leads);
     if (leads && this.#batches === undefined) this.#claimEpoch();
     if (this.#batches !== undefined) {
       this.#batches.repeatIfDue();
@@ -156,7 +162,7 @@ export class Dispatcher {
   }
 
   status(): RoleStatus {
-    const machineBytes = this.#journals?.sizeBytes ?? 0;
+    const machineBytes = this.#data?.sizeBytes ?? 0;
     return this.#batches === undefined
       ? { machineBytes }
       : {
@@ -175,23 +181,23 @@ export class Dispatcher {
   }
 
   /** Notices that it has got an epoch or lost it, and that batches were chosen. */
-  #followJournals(leads: boolean): void {
-    const { journals } = this.#options.machine;
-    if (journals !== this.#journals) {
-      this.#journals = journals;
-      if (journals !== undefined) journals.onBatch = (batch) => this.#follow(batch);
+  #followData(leads: boolean): void {
+    const { data } = this.#options.machine;
+    if (data !== this.#data) {
+      this.#data = data;
+      if (data !== undefined) data.onBatch = (batch) => this.#follow(batch);
       this.#resign();
       this.#unload();
     }
     const batches = this.#batches;
-    if (batches !== undefined && batches.epoch === journals?.epoch) batches.applied(journals.parts);
-    if (batches !== undefined && (batches.epoch !== journals?.epoch || !leads)) this.#resign();
+    if (batches !== undefined && batches.epoch === data?.epoch) batches.applied(data.parts);
+    if (batches !== undefined && (batches.epoch !== data?.epoch || !leads)) this.#resign();
     if (!leads) this.#claim = undefined;
-    else if (journals !== undefined && journals.nonce === this.#claim?.nonce) this.#takeCharge(journals.epoch);
+    else if (data !== undefined && data.nonce === this.#claim?.nonce) this.#takeCharge(data.epoch);
   }
 
   #follow(batch: readonly Uint8Array[]): void {
-    if (this.#batches?.epoch === this.#journals?.epoch) return;
+    if (this.#batches?.epoch === this.#data?.epoch) return;
     // Another executor's claim and batch may share a slot.
     this.#resign();
     this.#feed?.add(batch);
@@ -200,9 +206,9 @@ export class Dispatcher {
 
   #claimEpoch(): void {
     const { nowMs, random } = this.#options;
-    if (this.#journals?.isEmpty !== false && this.#requests.isEmpty && this.#reads.isEmpty)
+    if (!this.#options.machine.hasMachines && this.#requests.isEmpty && this.#reads.isEmpty)
       return void (this.#claim = undefined);
-    const epoch = this.#journals?.epoch ?? 0;
+    const epoch = this.#data?.epoch ?? 0;
     const claim = (this.#claim ??= { nonce: 1 + Math.floor(random() * 2 ** 52), epoch, repeatsAtMs: 0 });
     if (epoch === claim.epoch && nowMs() < claim.repeatsAtMs) return;
     claim.epoch = epoch;
@@ -240,14 +246,15 @@ export class Dispatcher {
 
   #giveTurn(leads: boolean): void {
     const { nowMs, executor, machine } = this.#options;
-    const journals = this.#journals;
+    const data = this.#data;
     const batches = this.#batches;
     const now = nowMs();
-    if (journals === undefined) return leads ? undefined : this.#reads.clear();
+    if (data === undefined) return leads ? undefined : this.#reads.clear();
+    if (data.rows.isBehind) this.#pausedUntilMs = Math.max(this.#pausedUntilMs, now + diskMs);
     if (now < this.#pausedUntilMs || batches?.isFull === true) return;
     const needsMachines = batches !== undefined || this.#claim !== undefined || now < this.#readAtMs + idleMs;
     if (!needsMachines) this.#unload();
-    else this.#feed ??= new Feed([...journals.items, ...(batches?.unchosen ?? [])]);
+    else this.#feed ??= new Feed([...data.feed, ...(batches?.unchosen ?? [])]);
     // A leader's executor answers only once it is in charge, because a machine may have to begin first.
     const requests = this.#requests.next;
     const reads = leads && batches === undefined ? [] : this.#reads.next;
@@ -264,6 +271,8 @@ export class Dispatcher {
         requests: fed.isFed ? requests : [],
         reads: fed.isFed ? reads : [],
         quotaBytes: machine.machineQuotaBytes,
+        rowLimitBytes: this.#options.rowLimitBytes?.() ?? Infinity,
+        place: data.rows.store.place,
         unmet: this.#successors.unmet,
         aborts: fed.isFed ? this.#aborts : [],
       },
@@ -271,6 +280,7 @@ export class Dispatcher {
         this.#turn = undefined;
         if (this.#isClosed) return;
         if ("reason" in outcome) this.#aborted(outcome);
+        else if (outcome.fault !== undefined) this.#faulted(outcome.fault, turn.isWanted);
         else if (turn.isWanted) this.#took(outcome, fed.isFed);
         this.advance();
       },
@@ -298,6 +308,13 @@ export class Dispatcher {
     for (const need of lacks) this.#seek(need);
   }
 
+  /** The executor could not read the rows. Unless its turn is still wanted, others may have replaced them meanwhile. */
+  #faulted({ isDamage, detail }: NonNullable<TurnResult["fault"]>, isWanted: boolean): void {
+    if (!isWanted) return;
+    if (isDamage) this.#data?.rows.fail(new RowsDamaged(detail));
+    else this.#aborted({ invocation: undefined, reason: "exit", detail, frames: "" });
+  }
+
   #aborted(abort: Abort): void {
     const { notify, nowMs, executor } = this.#options;
     this.#unload();
@@ -312,7 +329,7 @@ export class Dispatcher {
   /** Hands the leadership to a member that has the code. Without one, the next turn refuses the calls. */
   #seek(need: Need): void {
     const { executor, send, nowMs } = this.#options;
-    const node = this.#journals && this.#successors.find(need, executor.code, this.#journals);
+    const node = this.#data && this.#successors.find(need, executor.code, this.#data);
     if (node === undefined) return void (this.#wakeAtMs = 0);
     send({ kind: "Transfer", sequence: ++this.#sequence, node });
     this.#pausedUntilMs = nowMs() + repeatMs;

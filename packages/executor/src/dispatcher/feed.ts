@@ -1,4 +1,4 @@
-/** What an executor lacks of the journals. It gets that in portions, so that copying delays nothing else. */
+/** What an executor lacks of the machines. It gets that in portions, so that copying delays nothing else. */
 import type { Turn } from "../turn.ts";
 
 const portionBytes = 4 * 1024 * 1024;

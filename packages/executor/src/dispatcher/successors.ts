@@ -1,7 +1,7 @@
 /** Finds the member that should lead because it has code that this node lacks. So a rolling deploy fails no call. */
 import type { Need } from "@synod/machines/internal";
 import type { NodeFacts } from "@synod/replica/internal";
-import type { Journals } from "../journal/journals.ts";
+import type { MachineData } from "../batches/machine-data.ts";
 
 /** If a handover has not succeeded within this time, the calls are refused for as long. */
 const patienceMs = 3000;
@@ -42,11 +42,11 @@ export class Successors {
    * Returns a member that has the code, or counts the need as unmet. It must also run all present machines that this node runs,
    * because two nodes would otherwise pass the leadership to and fro.
    */
-  find(need: Need, ownCode: readonly Need[], journals: Journals): number | undefined {
+  find(need: Need, ownCode: readonly Need[], data: MachineData): number | undefined {
     const { node, members, random } = this.#options;
     const nowMs = this.#options.nowMs();
     const kept = ownCode.flatMap(({ machine, version }) => {
-      const stored = journals.summaryOf(machine)?.version ?? Infinity;
+      const stored = data.summaryOf(machine)?.version ?? Infinity;
       return stored <= version && machine !== need.machine ? { machine, version: stored } : [];
     });
     const able = members().filter(

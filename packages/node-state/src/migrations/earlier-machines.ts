@@ -4,7 +4,6 @@
  *
  *     snapshot    time integer | seed 2 u32 | count u32 | (name text | pieces) for each machine
  */
-import { Journals } from "@synod/executor/internal";
 import { isExhaustion, MachineError, partsOf, RefusalError, utf8Text, type PartsReader } from "@synod/replica/internal";
 import { readValue } from "@synod/values/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
@@ -14,6 +13,7 @@ import { revisionTimes, type TimeMark } from "../sections/revision-times.ts";
 import { Change } from "./change.ts";
 import type { EarlierCode, EarlierCodeOf } from "./earlier-code.ts";
 import { EarlierTime } from "./earlier-time.ts";
+import { Journals } from "./journals/journals.ts";
 import { queues } from "./jobs/queues.ts";
 import { schedules } from "./jobs/schedules.ts";
 import { MachineState, RunningMachine } from "./running-machine.ts";
@@ -96,7 +96,7 @@ export class EarlierMachines {
   }
 
   /** The same state in today's form. It shares nothing with this one, of which a snapshot may still be written. */
-  convert(): { nowMs: number; readonly sections: Sections; readonly journals: Journals } {
+  convert(): { nowMs: number; readonly sections: Sections; readonly machines: Journals } {
     const journals = new Journals();
     for (const [name, { version, state, lastTimer, timers }] of this.#kept) {
       const byId = new Map(
@@ -104,7 +104,7 @@ export class EarlierMachines {
       );
       journals.adopt(name, version, [state, { last: lastTimer, byId }], this.nowMs);
     }
-    return { nowMs: this.nowMs, sections: Sections.read(this.sections.bytes()), journals };
+    return { nowMs: this.nowMs, sections: Sections.read(this.sections.bytes()), machines: journals };
   }
 
   snapshot(): IterableIterator<Uint8Array> {

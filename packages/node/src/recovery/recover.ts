@@ -163,7 +163,7 @@ const planOf = Effect.fnUntraced(function* (
 
 /** Writes of keys have marks, and the commands of machines have times of their own. */
 function timeOfLastWrite({ store }: Replayer): number | undefined {
-  return store && (Math.max(store.marks.at(-1)?.atMs ?? 0, store.nowMs, store.journals?.nowMs ?? 0) || undefined);
+  return store && (Math.max(store.marks.at(-1)?.atMs ?? 0, store.nowMs, store.machines?.nowMs ?? 0) || undefined);
 }
 
 function changesAfter({ machine }: Replica, revision: number | undefined): readonly Change[] | undefined {

@@ -1,17 +1,15 @@
 /**
- * Items say what has become of machines. A batch of an executor is a list of items, and so is a snapshot of the journals.
+ * A batch of an executor is a list of items.
  *
  *     list      for each item: kind u32 | machine text | body bytes; then 0 u32
  *
- *     base      all data of a machine, which replace what it had: its roots, as a `ValueWriter` writes them
- *     writes    write sets of `Change.write`
+ *     rows      of no machine: a block of rows
  *     summary   version u32 | estimated memory in bytes integer | timers u32
- *     rebase    no body: the next base will contain the writes up to here
- *     piece     a part of that base
- *     rebased   no body: it is complete
  *     remove    no body
  *     time      of no machine: the executor's clock integer
  *     reply     of no machine: client u32 | reply to u32 | session integer | sequence integer | acknowledged integer | reply
+ *
+ * The other kinds are only in earlier logs and snapshots.
  */
 import type { PartsReader, RanRequest } from "@synod/replica/internal";
 import { ByteReader, type ByteWriter } from "@synod/wire";
@@ -27,6 +25,7 @@ const kinds = [
   "remove",
   "time",
   "reply",
+  "rows",
 ] as const;
 export type ItemKind = NonNullable<(typeof kinds)[number]>;
 

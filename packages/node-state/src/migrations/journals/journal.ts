@@ -1,7 +1,15 @@
-/** One machine on a replica: a base, and the writes since. Only an executor turns these bytes into objects. */
+/**
+ * One machine as replicas kept it in memory: a base, and the writes since. Its items:
+ *
+ *     base      all data of a machine, which replace what it had: its roots, as a `ValueWriter` writes them
+ *     writes    write sets of `Change.write`
+ *     rebase    no body: the next base will contain the writes up to here
+ *     piece     a part of that base
+ *     rebased   no body: it is complete
+ */
 import { ByteWriter } from "@synod/wire";
 import { Blocks } from "./blocks.ts";
-import { beginItem, readSummary, writeSummary, type Item, type ItemKind, type Summary } from "./items.ts";
+import { beginItem, readSummary, writeSummary, type Item, type ItemKind, type Summary } from "@synod/executor/internal";
 
 interface Data {
   readonly base: Blocks;
@@ -44,6 +52,13 @@ export class Journal {
   abandonRebase(): void {
     for (const part of this.#next?.writes.parts ?? []) this.#data.writes.append(part);
     this.#next = undefined;
+  }
+
+  /** Without the base that is being written. */
+  get contents(): Readonly<Record<"base" | "writes", readonly Uint8Array[]>> {
+    const { base, writes } = this.#data;
+    const all = [...writes.parts, ...(this.#next?.writes.parts ?? [])];
+    return { base: base.parts, writes: all.filter(({ length }) => length > 0) };
   }
 
   /** The items that give this journal. Later changes do not affect them. */

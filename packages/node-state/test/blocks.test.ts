@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { Blocks } from "../src/journal/blocks.ts";
+import { Blocks } from "../src/migrations/journals/blocks.ts";
 
 test("equal bytes have equal parts, however they were appended, so a restored replica has the snapshot of the others", () => {
   const inSteps = new Blocks();

@@ -1,7 +1,5 @@
 /**
- * What replicas keep of all machines, and which executor may change it. An executor claims a new epoch, and numbers the parts of
- * its batches. A part counts only if it is the next one of the present epoch, because each batch depends on all before it. This is
- * the primary order of Zab (Junqueira, Reed and Serafini 2011, §III), on top of a log.
+ * The machines as replicas kept them in memory, before they were rows. Epochs and parts have the rules of `MachineData`.
  *
  *     claim      kind u8 | the present epoch integer | nonce integer
  *     part       kind u8 | epoch integer | number integer | 1 if it ends its batch u8 | bytes of a list of items
@@ -12,33 +10,18 @@ import { PartsReader, RefusalError, type RanRequest } from "@synod/replica/inter
 import { ValueWriter } from "@synod/values/internal";
 import { ByteWriter, type ByteReader } from "@synod/wire";
 import { Blocks } from "./blocks.ts";
-import { endOfList, readClock, readItems, readReply, writeClock, type Item, type Summary } from "./items.ts";
+import {
+  endOfList,
+  readClock,
+  readItems,
+  readReply,
+  writeClock,
+  type Item,
+  type Summary,
+} from "@synod/executor/internal";
 import { Journal } from "./journal.ts";
 
 export const journalKind = { claim: 45, part: 46 } as const;
-
-export interface BatchPart {
-  readonly epoch: number;
-  /** The first part of an epoch has the number 1. */
-  readonly number: number;
-  readonly isLast: boolean;
-  readonly bytes: Uint8Array;
-}
-
-/** @param nonce lets the executor recognise its own epoch */
-export function encodeClaim(command: ByteWriter, presentEpoch: number, nonce: number): void {
-  command.u8(journalKind.claim);
-  command.integer(presentEpoch);
-  command.integer(nonce);
-}
-
-export function encodePart(command: ByteWriter, { epoch, number, isLast, bytes }: BatchPart): void {
-  command.u8(journalKind.part);
-  command.integer(epoch);
-  command.integer(number);
-  command.u8(Number(isLast));
-  command.raw(bytes);
-}
 
 const noReplies: readonly RanRequest[] = [];
 
@@ -47,9 +30,7 @@ export class Journals {
   nonce = 0;
   /** The number of parts that this epoch has applied. */
   parts = 0;
-  /** Gets each batch that was applied. The bytes are valid only during the call. */
-  onBatch: ((batch: readonly Uint8Array[]) => void) | undefined;
-  readonly #byName = new Map<string, Journal>();
+  readonly byName = new Map<string, Journal>();
   #nowMs = 0;
   #incomplete: Blocks | undefined;
   #replies: RanRequest[] = [];
@@ -64,22 +45,22 @@ export class Journals {
   }
 
   get names(): Iterable<string> {
-    return this.#byName.keys();
+    return this.byName.keys();
   }
 
   get isEmpty(): boolean {
-    return this.#byName.size === 0;
+    return this.byName.size === 0;
   }
 
   /** What all machines count for the quota. */
   get sizeBytes(): number {
     let sum = 0;
-    for (const { summary } of this.#byName.values()) sum += summary.sizeBytes;
+    for (const { summary } of this.byName.values()) sum += summary.sizeBytes;
     return sum;
   }
 
   summaryOf(name: string): Summary | undefined {
-    return this.#byName.get(name)?.summary;
+    return this.byName.get(name)?.summary;
   }
 
   /** @throws RefusalError, DecodeError */
@@ -97,7 +78,6 @@ export class Journals {
     const batch = [...(this.#incomplete?.parts ?? []), bytes];
     this.#incomplete = undefined;
     for (const item of readItems(new PartsReader(batch))) this.#applyItem(item);
-    this.onBatch?.(batch);
   }
 
   /** See `StateMachine.takeReplies`. */
@@ -112,7 +92,7 @@ export class Journals {
     value.write(base, Infinity);
     const journal = new Journal(name, base.view());
     journal.summary = { version, sizeBytes: Math.round(value.sizeBytes), timers: Object(roots[1]).byId.size };
-    this.#byName.set(name, journal);
+    this.byName.set(name, journal);
     this.#nowMs = Math.max(this.#nowMs, nowMs);
   }
 
@@ -120,7 +100,7 @@ export class Journals {
   get items(): readonly Uint8Array[] {
     const time = new ByteWriter(32);
     writeClock(time, this.#nowMs);
-    return [time.view(), ...[...this.#byName.values()].flatMap(({ items }) => items), endOfList];
+    return [time.view(), ...[...this.byName.values()].flatMap(({ items }) => items), endOfList];
   }
 
   snapshot(): Iterable<Uint8Array> {
@@ -146,15 +126,15 @@ export class Journals {
     this.nonce = nonce;
     this.parts = 0;
     this.#incomplete = undefined;
-    for (const journal of this.#byName.values()) journal.abandonRebase();
+    for (const journal of this.byName.values()) journal.abandonRebase();
   }
 
   #applyItem(item: Item): void {
     const { kind, machine, body } = item;
     if (kind === "reply") this.#replies.push(readReply(body));
     else if (kind === "time") this.#nowMs = Math.max(this.#nowMs, readClock(body));
-    else if (kind === "base") this.#byName.set(machine, new Journal(machine, body));
-    else if (kind === "remove") this.#byName.delete(machine);
-    else this.#byName.get(machine)?.apply(item);
+    else if (kind === "base") this.byName.set(machine, new Journal(machine, body));
+    else if (kind === "remove") this.byName.delete(machine);
+    else this.byName.get(machine)?.apply(item);
   }
 }
