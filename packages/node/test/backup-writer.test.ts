@@ -162,8 +162,16 @@ test.each([
   ["has an old copy of it", [[1, 1, 1]], "ends at slot 1, but the backup has reached 9"],
 ] as const)("a follower reports a target that %s", async (_, logs, why) => {
   const { writer, source } = await leaderWithFiles(undefined, ...logs);
-  const record = { place: { target: source.target, archive: "cluster", isEncrypted: false, head: 9 }, epochs: [] };
-  const report = { leader: 2, slot: 9, revision: 9, snapshotSlot: 0, snapshotBytes: 0, record, records: undefined };
+  const backupState = { place: { target: source.target, archive: "cluster", isEncrypted: false, head: 9 }, epochs: [] };
+  const report = {
+    leader: 2,
+    slot: 9,
+    revision: 9,
+    snapshotSlot: 0,
+    snapshotBytes: 0,
+    backupState,
+    records: undefined,
+  };
   vi.spyOn(source, "tail").mockResolvedValue(report);
   await expect.poll(() => writer.status).toMatchObject({ isWriting: false, failure: expect.stringContaining(why) });
 });
