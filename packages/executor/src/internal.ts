@@ -25,3 +25,4 @@ export { Machine, type Roots } from "./machine.ts";
 export type { FailedBegin } from "./machines.ts";
 export { TestNode, type TestTurn } from "./test-node.ts";
 export { commandInvocation, invocationKind, type Abort, type Invocation, type Turn, type TurnResult } from "./turn.ts";
+export { keySpace } from "./key-spaces.ts";

@@ -1,11 +1,22 @@
 /** The first state of a cluster that is restored from a backup, with its defined machines. */
-import { Machine, readItems, type Journals } from "@synod/executor/internal";
+import { Journal, keySpace, Machine, Rows } from "@synod/executor/internal";
 import type { BuiltInMachine } from "@synod/machines/internal";
-import { PartsReader, readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "@synod/replica/internal";
+import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "@synod/replica/internal";
+import {
+  BlockWriter,
+  MemoryRows,
+  readWrites,
+  ReplicaRows,
+  rowParts,
+  splitRows,
+  type RowSource,
+} from "@synod/rows/internal";
 import { restoredParts, KeyValueMachine, storeMachine } from "@synod/store/internal";
 import { writeExact } from "@synod/values/internal";
 import { ByteWriter, crc32c } from "@synod/wire";
 import { EarlierMachines } from "./migrations/earlier-machines.ts";
+import { Journals } from "./migrations/journals/journals.ts";
+import { toRows } from "./migrations/journals/to-rows.ts";
 import { readState } from "./state-snapshot.ts";
 import { StoreWithMachines } from "./store-with-machines.ts";
 
@@ -17,14 +28,17 @@ import { StoreWithMachines } from "./store-with-machines.ts";
  * @param isCurrent whether the store of an earlier release becomes current, as it does in a new cluster
  * @throws SnapshotMismatch when the backup belongs to another machine or format; DecodeError when it is damaged
  */
-export function withoutSessions(
+export function* withoutSessions(
   parts: Iterable<Uint8Array>,
   machineName: string,
   slot?: number,
   isCurrent = false,
 ): Generator<Uint8Array, undefined> {
+  const { position, hasRows, blocks, rest } = splitRows(parts);
+  if (!hasRows) throw new SnapshotMismatch("mark", "only the position of the rows", "all rows");
+  yield* rowParts(position, blocks);
   const store = new KeyValueMachine();
-  return restoredParts(parts, { machineName, slot, isCurrent, store, machine: new StoreWithMachines(store) });
+  return yield* restoredParts(rest, { machineName, slot, isCurrent, store, machine: new StoreWithMachines(store) });
 }
 
 /**
@@ -39,27 +53,44 @@ export function withoutMachines(
   builtIn: readonly BuiltInMachine[],
 ): Iterable<Uint8Array> {
   if (machineName !== storeMachine) return parts;
-  const { name, slot, sessions, reader } = readSnapshotStart(parts, machineName);
-  const { state, store } = readState(restOf(reader));
-  const { journals } = state instanceof EarlierMachines ? state.convert() : state;
-  for (const machine of journals.names) {
-    if (holdsNothing(journals, machine, builtIn)) continue;
+  const { blocks, rest } = splitRows(parts);
+  const rows = new ReplicaRows(journalsOf(builtIn, blocks));
+  const { name, slot, sessions, reader } = readSnapshotStart(rest, machineName);
+  const { state, store } = readState(restOf(reader), rows);
+  const { machines } = state instanceof EarlierMachines ? state.convert() : state;
+  if (machines instanceof Journals) toRows(machines, rows);
+  rows.sync(() => undefined);
+  for (const machine of machines.names) {
+    if (holdsNothing(rows.store, machine, builtIn)) continue;
     const found = `the state of ${machine}, which only the protocols multi and cheap can run`;
     throw new SnapshotMismatch("machine", found, "only the store");
   }
   return replicaParts({ name }, slot, sessions.capture(), store[Symbol.iterator]());
 }
 
+/** Keeps only the rows with the objects of these machines. */
+function journalsOf(builtIn: readonly BuiltInMachine[], blocks: Iterable<Uint8Array>): MemoryRows {
+  const prefixes = builtIn.flatMap(({ definition: { name } }) => [keySpace.head + name, keySpace.journal + name]);
+  const store = new MemoryRows();
+  const kept = new BlockWriter();
+  for (const block of blocks) {
+    readWrites(block, (key, row) => {
+      if (row !== undefined && prefixes.some((prefix) => key.startsWith(prefix))) kept.set(key, row.value);
+    });
+    store.commit([kept.take(store.position)]);
+  }
+  return store;
+}
+
 /** Whether a machine is built in, and has its first state again. */
-function holdsNothing(journals: Journals, name: string, builtIn: readonly BuiltInMachine[]): boolean {
+function holdsNothing(store: RowSource, name: string, builtIn: readonly BuiltInMachine[]): boolean {
   const code = builtIn.find(({ definition }) => definition.name === name)?.definition;
   if (code === undefined) return false;
-  let data: Machine | undefined;
-  for (const { kind, machine, body } of readItems(new PartsReader(journals.items))) {
-    if (machine === name && kind === "base") data = new Machine(name, body);
-    if (machine === name && kind === "writes") data?.follow(body);
-  }
-  return checksumOf(data?.roots[0]) === checksumOf(code.initial());
+  const rows = new Rows(() => store);
+  rows.begin("backup");
+  const data = new Machine(new Journal(rows, name, rows.get(keySpace.head + name)));
+  rows.end();
+  return checksumOf(data.roots[0]) === checksumOf(code.initial());
 }
 
 function checksumOf(value: unknown): number {

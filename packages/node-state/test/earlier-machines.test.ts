@@ -1,8 +1,8 @@
-import { Journals } from "@synod/executor/internal";
 import { encodeSetQuota, newSecondStore, newStore } from "@synod/store/internal";
 import { readValue } from "@synod/values/internal";
 import { ByteReader, type ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
+import { Journals } from "../src/migrations/journals/journals.ts";
 import { convertKind } from "../src/migrations/kinds.ts";
 import { encodeSectionCommand, encodeSectionQuery } from "../src/sections/calls.ts";
 import { StoreWithMachines } from "../src/store-with-machines.ts";
@@ -42,7 +42,7 @@ test("the conversion needs no code, keeps the sections, and is the same after a 
   expect(bytesOf(restarted)).toEqual(bytesOf(machine));
   const again = restored([bytesOf(machine)]);
   expect(recordsOf(again)).toEqual(before);
-  expect([...(again.journals?.names ?? [])]).toEqual(["synod/queues", "synod/schedules", "lots"]);
+  expect([...(again.machines?.names ?? [])]).toEqual(["synod/queues", "synod/schedules", "lots"]);
   expect(restarted.migrations).toBe(1);
 });
 
@@ -61,7 +61,7 @@ test("converted machines count for the quota, and keep room to grow unless an op
   const machine = new StoreWithMachines(newStore(), { ...withCode, earlierCode: () => large });
   const wish = (isSet: boolean) => (command: ByteWriter) => encodeSetQuota(command, 2 ** 20, isSet);
   for (const write of [wish(false), activate("lots", 0, 1), convert]) apply(machine, write);
-  const sizeBytes = machine.journals?.sizeBytes ?? 0;
+  const sizeBytes = machine.machines?.sizeBytes ?? 0;
   expect(sizeBytes).toBeGreaterThan(2 ** 21);
   for (const each of [machine, restored([bytesOf(machine)])]) {
     expect(each.store.revisions?.quota).toMatchObject({ machineBytes: sizeBytes, sizeBytes: 2 * sizeBytes });

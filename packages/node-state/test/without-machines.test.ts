@@ -3,6 +3,7 @@ import { Replica } from "@synod/replica";
 import { newStore, storeMachine } from "@synod/store/internal";
 import { expect, test } from "vitest";
 import { withoutMachines } from "../src/backup.ts";
+import type { Journals } from "../src/migrations/journals/journals.ts";
 import { convertKind } from "../src/migrations/kinds.ts";
 import { StoreWithMachines } from "../src/store-with-machines.ts";
 import { activate, apply, call, job } from "./earlier-log.ts";
@@ -14,9 +15,9 @@ test("a backup for another protocol may have an empty queue, but no job and no m
   const machine = new StoreWithMachines(newStore());
   apply(machine, (command) => command.u8(convertKind));
   const timers = { last: 3, byId: new Map() };
-  machine.journals?.adopt(queues.name, 1, [queues.initial(), timers], 0);
+  (machine.machines as Journals).adopt(queues.name, 1, [queues.initial(), timers], 0);
   expect(strip(machine)).not.toThrow();
-  machine.journals?.adopt("lots", 1, [{}, timers], 0);
+  (machine.machines as Journals).adopt("lots", 1, [{}, timers], 0);
   expect(strip(machine)).toThrow("the state of lots");
 
   const earlier = new StoreWithMachines(newStore());
