@@ -31,7 +31,7 @@ export interface Actor {
   start(): RoleRecovery;
   status(): RoleStatus;
   /** Begins a snapshot of the current state. Returns false if that must wait. */
-  snapshot(): boolean;
+  snapshot(withRows: boolean): boolean;
   /** Statistics of the syncs, for a log in files. */
   readonly syncs: SyncTimes | undefined;
   /** The same for its snapshots. */
@@ -168,7 +168,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
       const taken = storage.kind === "file" ? timeOfSnapshot(storage, status) : undefined;
       return taken === undefined ? status : { ...status, snapshotTime: taken };
     },
-    snapshot: () => actor.snapshot(),
+    snapshot: (withRows) => actor.snapshot(withRows),
     syncs,
     snapshotSyncs,
     markOldCopy: () => (remembers && starts && log instanceof FileLog ? markOldCopy(storage, log, starts) : undefined),

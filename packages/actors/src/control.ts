@@ -133,7 +133,7 @@ export interface WorkerControl {
   /** A report for each node in the thread. */
   report(): readonly ThreadReport[];
   /** Makes each learner write a snapshot of everything applied so far. Rejects with the reason if that fails. */
-  snapshot(): Promise<void>;
+  snapshot(withRows: boolean): Promise<void>;
   /** Stops the roles of a node, and closes their storage. The other nodes in the thread continue. */
   stop(node: number): Promise<void>;
   /** Stops all roles, and closes their storage and the connections. */

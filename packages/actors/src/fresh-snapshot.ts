@@ -1,5 +1,5 @@
 /** Makes a learner write a snapshot of everything that it has applied so far. */
-import { tickMilliseconds } from "@synod/protocol";
+import { tickMilliseconds, type RoleStatus } from "@synod/protocol";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { Actor } from "./actor.ts";
@@ -12,13 +12,19 @@ const mostMs = 600_000;
  */
 const settlingMs = 5000;
 
-/** Resolves when the snapshot is durable. Rejects with the reason if there will be none. */
-export async function freshSnapshot(learner: Actor, isRunning: () => boolean): Promise<void> {
+/**
+ * Resolves when the snapshot is durable. Rejects with the reason if there will be none.
+ *
+ * @param withRows whether a copy of the snapshot is to give the whole state, as for a backup
+ */
+export async function freshSnapshot(learner: Actor, isRunning: () => boolean, withRows = false): Promise<void> {
   const before = learner.status();
   const wanted = Number(before["delivered"]);
   const since = performance.now();
-  while (Number(learner.status().snapshotSlot) < wanted) {
-    const isSettled = learner.snapshot();
+  const isWritten = ({ snapshotSlot, snapshotLacksRows }: RoleStatus): boolean =>
+    !(Number(snapshotSlot) < wanted || (withRows && snapshotLacksRows === true));
+  while (!isWritten(learner.status())) {
+    const isSettled = learner.snapshot(withRows);
     await setTimeout(tickMilliseconds);
     if (!isRunning()) throw new Error("its learner has stopped");
     const { snapshotsWithoutRoom, machineFailure, storageFailure } = learner.status();

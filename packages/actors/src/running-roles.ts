@@ -104,9 +104,11 @@ export class RunningRoles {
     }));
   }
 
-  async snapshot(): Promise<void> {
+  async snapshot(withRows: boolean): Promise<void> {
     const learners = (): readonly Actor[] => this.#running("learner");
-    await Promise.all(learners().map((learner) => freshSnapshot(learner, () => learners().includes(learner))));
+    await Promise.all(
+      learners().map((learner) => freshSnapshot(learner, () => learners().includes(learner), withRows)),
+    );
   }
 
   async stop(node: number): Promise<void> {

@@ -87,9 +87,16 @@ export class Supervisor {
   );
 
   /** Makes each learner write a snapshot of everything applied so far. */
-  readonly snapshot: Effect.Effect<void, ActorError> = Effect.suspend(() =>
-    Effect.forEach(this.#children.threads(), ([, { snapshot }]) => snapshot, { discard: true }),
-  );
+  readonly snapshot: Effect.Effect<void, ActorError> = this.#snapshot(false);
+
+  /** The same with all rows, so that a copy of the snapshot gives the whole state. */
+  readonly snapshotWithRows: Effect.Effect<void, ActorError> = this.#snapshot(true);
+
+  #snapshot(withRows: boolean): Effect.Effect<void, ActorError> {
+    return Effect.suspend(() =>
+      Effect.forEach(this.#children.threads(), ([, { snapshot }]) => snapshot(withRows), { discard: true }),
+    );
+  }
 
   /** Calls the thread of a separate node. Undefined while it does not run. */
   call<Control, Answer>(

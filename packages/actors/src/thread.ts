@@ -25,7 +25,7 @@ export interface ActorThread {
   readonly disconnect: (endpoint: Endpoint) => Effect.Effect<void, ActorError>;
   readonly report: Effect.Effect<readonly ThreadReport[], ActorError>;
   /** Makes each learner write a snapshot of everything applied so far. */
-  readonly snapshot: Effect.Effect<void, ActorError>;
+  readonly snapshot: (withRows: boolean) => Effect.Effect<void, ActorError>;
   /**
    * Ends the thread immediately, at any instruction, as a crash would. If other nodes share the thread, only these roles
    * stop, when the thread has finished its present work.
@@ -84,7 +84,7 @@ export const spawnThread = Effect.fnUntraced(function* (
     connect: (endpoint, path) => control((remote) => remote.connect(endpoint, Comlink.transfer(path, [path.port]))),
     disconnect: (endpoint) => control((remote) => remote.disconnect(endpoint)),
     report: control((remote) => remote.report()),
-    snapshot: control((remote) => remote.snapshot()),
+    snapshot: (withRows) => control((remote) => remote.snapshot(withRows)),
     kill: leave("kill"),
     ended,
   };

@@ -30,7 +30,7 @@ obeyParent<WorkerControl>({
   connect: (endpoint, path) => ports.connect(endpoint, path),
   disconnect: (endpoint) => ports.disconnect(endpoint),
   report: () => thread.report(),
-  snapshot: () => thread.snapshot(),
+  snapshot: (withRows) => thread.snapshot(withRows),
   stop: (node) => thread.stop(node),
   close() {
     thread.close();

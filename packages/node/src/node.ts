@@ -229,7 +229,7 @@ export class Node implements AsyncDisposable {
       about: { cluster, machine: machineName, ...(version === undefined ? {} : { version }) },
       folder: join(roleFolder(kept.folder, node, "learner").folder, "snapshots"),
       hasMemberships: keepsMemberships(plan),
-      makeSnapshot: () => runPromise(supervisor.snapshot),
+      makeSnapshot: () => runPromise(supervisor.snapshotWithRows),
     };
     const backups = yield* Effect.acquireRelease(
       Effect.sync(() => new Backups(snapshots)),

@@ -162,7 +162,7 @@ obeyParent<ConsensusControl>({
     const ofState = await state.report();
     return [...thread.report().map((report) => ({ ...report, network: link.report() })), ...ofState];
   },
-  snapshot: () => state.control.snapshot(),
+  snapshot: (withRows) => state.control.snapshot(withRows),
   async tail(...asked) {
     const applied = await state.control.tail(...asked);
     const leader = Number(thread.statusOf("proposer")["leader"] ?? 0);

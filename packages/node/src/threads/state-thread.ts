@@ -114,9 +114,9 @@ obeyParent<StateControl>({
   },
   endRound: (...round) => agreement.endRound(...round),
   report: () => thread.report(),
-  async snapshot() {
+  async snapshot(withRows) {
     if (!("delivered" in thread.statusOf("learner"))) throw new Error("the learner of this node does not run");
-    await thread.snapshot();
+    await thread.snapshot(withRows);
   },
   tail(after, minBytes, report) {
     const { store, revision } = facts;
