@@ -1,7 +1,7 @@
 /**
  * Exhibits: an executor runs ahead of the log, and what it has done counts too early, or on another state.
  */
-import { Dispatcher, type ExecutorLink, journalKind } from "@synod/executor/internal";
+import { Dispatcher, type ExecutorLink, batchKind } from "@synod/executor/internal";
 import { StoreWithMachines } from "@synod/node-state/internal";
 import { ByteReader, type ByteWriter } from "@synod/wire";
 import { newHostedProtocol } from "@synod/world/internal/protocols";
@@ -60,10 +60,10 @@ const batchAfterAGap: Exhibit = {
     newMachine: (store, host) =>
       new (class extends StoreWithMachines {
         override apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
-          const { journals } = this;
+          const { data } = this;
           const part = new ByteReader(command.source, command.offset, command.endOffset);
-          if (part.u8("kind") === journalKind.part && part.integer("epoch") === journals?.epoch)
-            journals.parts = Math.max(journals.parts, part.integer("number") - 1);
+          if (part.u8("kind") === batchKind.part && part.integer("epoch") === data?.epoch)
+            data.parts = Math.max(data.parts, part.integer("number") - 1);
           super.apply(command, reply, slot);
         }
       })(store, host),
@@ -83,12 +83,12 @@ const migratedTwice: Exhibit = {
     newMachine: (store, host) =>
       new (class extends StoreWithMachines {
         override apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
-          const before = Array.from(this.journals?.names ?? [], (name) => ({
+          const before = Array.from(this.data?.names ?? [], (name) => ({
             name,
-            ...this.journals?.summaryOf(name),
+            ...this.data?.summaryOf(name),
           }));
           super.apply(command, reply, slot);
-          for (const { name, version } of before) Object.assign(this.journals?.summaryOf(name) ?? {}, { version });
+          for (const { name, version } of before) Object.assign(this.data?.summaryOf(name) ?? {}, { version });
         }
       })(store, host),
   }),

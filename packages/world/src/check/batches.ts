@@ -1,9 +1,9 @@
 /**
  * Determines from the chosen log which batches of executors take effect. It follows the rule instead of the replicas' code: a claim
  * begins the next epoch, and a part counts only if it is the next one of the present epoch (primary order: Junqueira, Reed and
- * Serafini, *Zab* 2011, §III). `journals.ts` of @synod/machines describes the layout.
+ * Serafini, *Zab* 2011, §III). `machine-data.ts` of @synod/executor describes the layout.
  */
-import { journalKind } from "@synod/executor/internal";
+import { batchKind } from "@synod/executor/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
 
@@ -21,10 +21,10 @@ export class ChosenBatches {
   take(command: Uint8Array): Uint8Array | undefined {
     const reader = new ByteReader(command);
     const kind = reader.u8("kind");
-    if (kind !== journalKind.claim && kind !== journalKind.part) return undefined;
+    if (kind !== batchKind.claim && kind !== batchKind.part) return undefined;
     const epoch = reader.integer("epoch");
     const number = reader.integer("number");
-    if (kind === journalKind.claim) return epoch === this.epoch ? this.#beginEpoch() : undefined;
+    if (kind === batchKind.claim) return epoch === this.epoch ? this.#beginEpoch() : undefined;
     if (epoch !== this.epoch || number !== this.#parts + 1) return void this.#reached.count("batches-refused");
     this.#parts = number;
     const isLast = reader.flag("is last");

@@ -18,7 +18,7 @@ import { ChosenBatches } from "../check/batches.ts";
 import { readEntries } from "../check/entries.ts";
 import type { ExecutedRequest } from "../check/sessions.ts";
 import { sameValue } from "../check/values.ts";
-import { itemsOf, load } from "./loaded.ts";
+import { dropsBase, itemsOf, LoadedMachines } from "./loaded.ts";
 import type { CodeRun, TakenTurn } from "./simulated-executor.ts";
 
 /** A command or query of a client. */
@@ -32,6 +32,8 @@ export interface ChosenBatch {
   readonly slot: number;
   readonly items: readonly Item[];
   readonly runs: readonly CodeRun[];
+  /** The state in the latest base of a machine after this batch. */
+  readonly baseOf: (machine: string) => object | undefined;
   /** The commands of clients, and the run of each. One that was refused or aborted may have none. */
   readonly calls: readonly (AnsweredCall & { readonly invocation: Invocation; readonly run: CodeRun | undefined })[];
 }
@@ -41,8 +43,8 @@ export interface Judge {
   chosen(batch: ChosenBatch): void;
   /** An answer from a chosen state leaves its node. */
   answered?(state: number, query: AnsweredCall): void;
-  /** The journals of a node should have this state. */
-  holds?(state: number, node: number, items: readonly Uint8Array[]): void;
+  /** The rows of a node should have this state. */
+  holds?(state: number, node: number, blocks: readonly Uint8Array[]): void;
 }
 
 /** A state that may not be chosen yet. */
@@ -51,8 +53,9 @@ interface Seen {
 }
 
 export class Executions {
+  readonly #loaded = new LoadedMachines();
   /** The machines after all chosen batches. */
-  readonly machines = new Map<string, Roots>();
+  readonly machines: ReadonlyMap<string, Roots> = this.#loaded.roots;
   readonly #judge: Judge;
   readonly #report: Report;
   readonly #reached: Tally;
@@ -123,9 +126,11 @@ export class Executions {
       }),
     );
     for (const call of calls) this.#gave(number, call);
-    if (items.some(({ kind }) => kind === "rebased")) this.#rebasedSlots.add(slot);
-    this.#judge.chosen({ slot, items, runs: taken.runs, calls });
-    load(items, this.machines);
+    const blocks = items.filter(({ kind }) => kind === "rows").map(({ body }) => body);
+    if (blocks.some(dropsBase)) this.#rebasedSlots.add(slot);
+    this.#loaded.add(blocks);
+    this.#judge.chosen({ slot, items, runs: taken.runs, calls, baseOf: (machine) => this.#loaded.baseOf(machine) });
+    this.#loaded.load();
     return requests;
   };
 
@@ -152,9 +157,9 @@ export class Executions {
     return this.#rebasedSlots.has(slot);
   }
 
-  /** The journals of a node that has applied a slot. */
-  holds(node: number, slot: number, items: readonly Uint8Array[]): void {
-    this.#judge.holds?.(this.#stateAt(slot), node, items);
+  /** The rows of a node that has applied a slot. */
+  holds(node: number, slot: number, blocks: readonly Uint8Array[]): void {
+    this.#judge.holds?.(this.#stateAt(slot), node, blocks);
   }
 
   finish(): void {

@@ -51,7 +51,7 @@ const followerChance = 0.3;
 /** Much smaller than on real nodes, so that short runs have batches of several parts. Each fits into the smallest queue of a leader. */
 const partSizes = [200, 1000, 1900];
 const largePieceBytes = 100_000;
-/** After multiples of this slot, and after each new base, the journals of a replica are loaded. */
+/** After multiples of this slot, and after each new base, the rows of a replica are loaded. */
 const loadedSlots = 32;
 
 export function hostingCast(setting: Setting, hosting: Hosting): HostingCast {
@@ -231,8 +231,11 @@ class Nodes {
 
   #load(node: number): void {
     const { replica, machine } = this.#knownBy(node);
-    if (replica !== undefined && machine.journals !== undefined)
-      this.#hosting.executions.holds(node, replica.appliedSlot, machine.journals.items);
+    if (replica === undefined || machine.data === undefined || machine.rows.isAhead) return;
+    const { blocks, close } = machine.rows.copy();
+    const filled = [...blocks].filter(({ length }) => length > 0);
+    close();
+    this.#hosting.executions.holds(node, replica.appliedSlot, filled);
   }
 
   #greet(from: number, to: number): void {

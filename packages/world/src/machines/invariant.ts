@@ -7,7 +7,6 @@ import { ByteReader, ByteWriter } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";
 import type { ChosenBatch, Judge } from "./executions.ts";
-import { load } from "./loaded.ts";
 import { showCall } from "./show.ts";
 import type { CodeRun } from "./simulated-executor.ts";
 
@@ -61,8 +60,8 @@ export class Invariant implements Judge {
     }
   }
 
-  #begin({ name: machine, version }: MachineDefinition, { items, slot }: ChosenBatch): void {
-    const [state] = load(items.filter(({ kind }) => kind === "base")).get(machine) ?? [];
+  #begin({ name: machine, version }: MachineDefinition, { items, slot, baseOf }: ChosenBatch): void {
+    const state = baseOf(machine);
     const time = items.findLast(({ kind }) => kind === "time");
     if (state === undefined || time === undefined) return;
     const name = this.#state === undefined ? "initial" : "migrate";

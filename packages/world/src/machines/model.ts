@@ -1,6 +1,6 @@
 /**
  * Judges executors by a model that runs the same calls on plain objects, in the order in which they were chosen. It takes the time
- * and the random numbers of each call from the run that was chosen. Answers, timers and the journals must equal its own.
+ * and the random numbers of each call from the run that was chosen. Answers, timers and the rows must equal its own.
  */
 import { invocationKind } from "@synod/executor/internal";
 import { readCallName, readOutcome, readyQuery, QuotaExceeded } from "@synod/machines/internal";
@@ -14,7 +14,7 @@ import { sameValue } from "../check/values.ts";
 import type { Aborts } from "./aborts.ts";
 import type { AnsweredCall, ChosenBatch, Judge } from "./executions.ts";
 import { withGlobals } from "./globals.ts";
-import { itemsOf, load } from "./loaded.ts";
+import { LoadedMachines } from "./loaded.ts";
 import { begun, commanded, queried, withoutTimer, type PlainMachines } from "./plain-machines.ts";
 import { showCall, showDifference } from "./show.ts";
 import type { CodeRun } from "./simulated-executor.ts";
@@ -87,9 +87,10 @@ export class Model implements Judge {
     );
   }
 
-  holds(state: number, node: number, items: readonly Uint8Array[]): void {
+  holds(state: number, node: number, blocks: readonly Uint8Array[]): void {
     const expected = new Map(Array.from(this.#states[state] ?? [], ([name, { roots }]) => [name, roots]));
-    this.#compare(`the journals of node ${node} after batch ${state}`, load(itemsOf(items)), expected);
+    const found = new LoadedMachines().add(blocks).load();
+    this.#compare(`the rows of node ${node} after batch ${state}`, byName(found), byName(expected));
   }
 
   /** What a query gives after all chosen batches. */
@@ -193,6 +194,10 @@ export class Model implements Judge {
       showDifference("it", found, expected) ?? "the order of keys differs, or which objects are shared";
     this.#report("model", `${what}: ${difference}`);
   }
+}
+
+function byName<Data>(machines: ReadonlyMap<string, Data>): ReadonlyMap<string, Data> {
+  return new Map([...machines].toSorted(([one], [other]) => (one < other ? -1 : 1)));
 }
 
 function readCall(reader: ByteReader): CallName & { readonly input: unknown; readonly shown: string } {
