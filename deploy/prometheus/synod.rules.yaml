@@ -110,6 +110,13 @@ groups:
           summary: Machines and jobs have 80 % of what the executor's heap allows. At 100 %, commands that add data are refused.
           action: Remove jobs or data of machines, or give each node more memory or a higher --max-old-space-size, and restart them one by one.
 
+      - alert: SynodRowsNearlyFull
+        expr: max by (job) (synod_row_bytes / synod_row_limit_bytes) >= 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: The tables have 80 % of their limit. At 100 %, commands that add rows are refused.
+          action: Delete rows, or enlarge the disks or rowLimitBytes, and restart the nodes one by one.
+
       - alert: SynodCallAborted
         # A series begins when a node takes the lead, and increase misses what it had at its first scrape.
         expr: >-

@@ -169,6 +169,11 @@ test("machines are a problem from 80 % of what the executor's heap allows", () =
   expect([790, 800, 995].map(filled)).toEqual([[], ["warning quota 3"], ["critical quota 3"]]);
 });
 
+test("tables are a problem from 80 % of their limit", () => {
+  const filled = (rowBytes: number) => found(third({ all: { rowBytes, rowLimitBytes: 1000 } }));
+  expect([790, 800, 995].map(filled)).toEqual([[], ["warning quota"], ["critical quota"]]);
+});
+
 test("the client's own certificate is checked", () => {
   expect(found(third({}), { clientCertificateEndsMs: inDays(10) })).toEqual(["warning certificate"]);
 });

@@ -2,7 +2,7 @@
  * The calls between a supervisor and its worker threads, which comlink carries. Messages of the protocol take another
  * path.
  */
-import type { QuotaWish } from "@synod/store/internal";
+import type { Limits } from "./member-facts.ts";
 import type { NodeRole, RoleReport } from "@synod/protocol";
 import type { BufferChange, MemoryArea, MemoryLogArea, SyncReport } from "@synod/storage/internal";
 import type { Endpoint } from "@synod/transports";
@@ -77,7 +77,7 @@ export interface WorkerSettings {
   /** The size of a log segment in bytes. */
   readonly segmentBytes: number;
   /** The quota of the store that this node wishes. */
-  readonly quota?: QuotaWish | undefined;
+  readonly quota?: Limits | undefined;
 }
 
 /** What a thread needs to know before it runs any role. */

@@ -7,7 +7,7 @@ export { importDefinitions } from "./definitions.ts";
 export { startErrorOf } from "./errors.ts";
 export { shrinkHeap } from "./garbage.ts";
 export * from "./machine-module.ts";
-export { MemberFacts, type Facts } from "./member-facts.ts";
+export { MemberFacts, type Facts, type Limits } from "./member-facts.ts";
 export { generationFile, isAnew, newDisk } from "./node-folder.ts";
 export * from "./node-keys.ts";
 export { isSameStart, isStartMark, NodeStarts, type StartMark } from "./node-starts.ts";

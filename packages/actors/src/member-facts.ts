@@ -10,6 +10,10 @@ import { storeFormat, storeMachine, type KeyValueMachine, type QuotaWish, type W
 
 export type Facts = Readonly<Record<string, unknown>>;
 
+export interface Limits extends QuotaWish {
+  readonly rowLimitBytes?: number | undefined;
+}
+
 export class MemberFacts {
   readonly own: Record<string, unknown>;
   /** The facts of each other node that has greeted this one. */
@@ -25,7 +29,7 @@ export class MemberFacts {
    * @param node the number of this node, if the others are in other processes
    * @param isPeer whether a member that has not greeted counts as down
    */
-  constructor(wish: QuotaWish | undefined, node?: number, isPeer = false) {
+  constructor(wish: Limits | undefined, node?: number, isPeer = false) {
     this.#isPeer = isPeer;
     this.own = { store: `${storeFormat} with journals and guarded revokes`, ...wish, node };
   }
@@ -37,6 +41,12 @@ export class MemberFacts {
     return this.#members.map((node) =>
       node === own ? this.own : (this.others.get(node) ?? (this.#isPeer ? { node, isDown: true } : undefined)),
     );
+  }
+
+  /** The lowest limit of the members that have greeted, because each of them stores all rows. */
+  get rowLimitBytes(): number {
+    const wishes = [this.own, ...this.all].map((facts) => facts?.["rowLimitBytes"]);
+    return Math.min(...wishes.filter((wish): wish is number => typeof wish === "number" && wish >= 0));
   }
 
   /** The revision of this node's store; 0 if it has none. */

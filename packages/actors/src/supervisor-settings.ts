@@ -1,5 +1,5 @@
 /** What a supervisor runs, and to whom it reports. */
-import type { QuotaWish } from "@synod/store/internal";
+import type { Limits } from "./member-facts.ts";
 import type { DefinitionsModule, MachineModule, NoticeEvent } from "./control.ts";
 import type { Placement } from "./placement.ts";
 import type { Plan } from "./protocols/hosted.ts";
@@ -29,7 +29,7 @@ export interface SupervisorSettings {
   /** The size of a log segment in bytes. */
   readonly segmentBytes: number;
   /** The quota of the store that the nodes wish; by default, they leave it as it is. */
-  readonly quota?: QuotaWish | undefined;
+  readonly quota?: Limits | undefined;
   /** Receives events, each with a sentence for operators and its kind. */
   readonly onNotice: (notice: string, event: NoticeEvent) => void;
   /** Requires the placement "node". */

@@ -127,7 +127,7 @@ export class Cluster implements AsyncDisposable {
       machine,
       machines: modulesOf(machines),
       callLimitMs: checked.callLimitMs,
-      quota: quotaOf(checked, roster.nodes.length),
+      quota: quotaOf(checked, roster.nodes.length, kept?.folder.path),
       signing: identity && { ...identity, place },
       folder: kept?.folder,
       snapshotBytes,

@@ -86,6 +86,8 @@ export interface ClusterOptions {
    * node's share of the memory if that is less.
    */
   readonly quotaBytes?: number | undefined;
+  /** The limit for the size of all tables, at least 1 MiB. By default a quarter of each node's share of the room on the disk. */
+  readonly rowLimitBytes?: number | undefined;
   /**
    * Receives notices as sentences, for example that a thread ended or a disk failed. By default they are printed to
    * stderr.
@@ -131,6 +133,7 @@ const rules: Readonly<Record<keyof ClusterOptions, Rule>> = {
   snapshotBytes: size,
   segmentBytes: size,
   quotaBytes: between(minQuotaBytes, maxQuotaBytes),
+  rowLimitBytes: between(minQuotaBytes, Number.MAX_SAFE_INTEGER),
   onNotice: ["a function", (value) => typeof value === "function"],
 };
 
@@ -164,6 +167,7 @@ export interface CheckedOptions {
   readonly snapshotBytes: number;
   readonly segmentBytes: number;
   readonly quotaBytes?: number | undefined;
+  readonly rowLimitBytes?: number | undefined;
   readonly onNotice: (notice: string) => void;
 }
 
@@ -190,7 +194,7 @@ export const checkOptions = Effect.fnUntraced(function* (
   });
   const ofStore = options.machines?.length
     ? "machines"
-    : (["quotaBytes", "callLimitMs"] as const).find((name) => options[name]);
+    : (["quotaBytes", "rowLimitBytes", "callLimitMs"] as const).find((name) => options[name]);
   if (ofStore && (plan.joiners === undefined || options.machine !== undefined)) {
     const message = `cluster options: ${ofStore}: only the store of multi and cheap has this setting; leave it out`;
     return yield* new ConfigurationError({ message });
@@ -210,6 +214,7 @@ export const checkOptions = Effect.fnUntraced(function* (
     snapshotBytes: options.snapshotBytes ?? 4 * mebibyte,
     segmentBytes: options.segmentBytes ?? 8 * mebibyte,
     quotaBytes: options.quotaBytes,
+    rowLimitBytes: options.rowLimitBytes,
     onNotice: options.onNotice ? guardedLogger(options.onNotice) : printNotice,
   };
 });

@@ -36,7 +36,8 @@ export interface JoinOptions
 const known: Known<JoinOptions> = {
   ...{ peers: true, secret: true, data: true, listen: true, size: true, settings: true, signal: true },
   ...{ machines: true, onNotice: true, meter: true, protocol: true, quorums: true, reads: true },
-  ...{ electionTimeoutMs: true, callLimitMs: true, snapshotBytes: true, segmentBytes: true, quotaBytes: true },
+  ...{ electionTimeoutMs: true, callLimitMs: true, snapshotBytes: true, segmentBytes: true },
+  ...{ quotaBytes: true, rowLimitBytes: true },
 };
 
 /** Why the other options of `Cluster.start` do not apply. */

@@ -212,7 +212,7 @@ export class Node implements AsyncDisposable {
       folder: kept.folder,
       snapshotBytes,
       segmentBytes,
-      quota: quotaOf(checked, 1),
+      quota: quotaOf(checked, 1, kept.folder?.path),
       onNotice,
       onRemoved: () => onRemoved?.(),
       ...(onGivenUp === undefined ? {} : { onGivenUp }),

@@ -1,7 +1,7 @@
 /** The rules of `synod doctor`: a pure function from the statuses of a cluster to its problems. */
 import { showBytes } from "@synod/client/internal/prompt";
 import { named, type AnsweringNode, type Findings, type Problem, type SeenNode } from "./findings.ts";
-import { callProblems, fullShare, heapProblems, jobProblems, quotaShare } from "./machine-rules.ts";
+import { callProblems, fullShare, heapProblems, jobProblems, quotaShare, rowProblems } from "./machine-rules.ts";
 import { apartProblems, behindProblems, downProblems, membersAmong } from "./member-rules.ts";
 import { quorumProblems, releaseProblems, type Members } from "./member-rules.ts";
 import { clockProblems, diskProblems, roleProblems } from "./node-rules.ts";
@@ -30,6 +30,7 @@ export function diagnose(findings: Findings): Diagnosis {
     ...answering.flatMap((node) => [...roleProblems(node), ...diskProblems(node), ...heapProblems(node)]),
     ...answering.flatMap((node) => [...clockProblems(node), ...callProblems(node), ...jobProblems(node)]),
     ...quotaProblems(findings),
+    ...answering.flatMap((node) => [...rowProblems(node)]),
     ...certificateProblems(findings, answering),
     ...backupSettingProblems(members),
     ...findings.nodes.flatMap((node) => [...backupProblems(node)]),

@@ -46,6 +46,19 @@ export function* heapProblems(seen: AnsweringNode): Generator<Problem> {
   }
 }
 
+export function* rowProblems(seen: AnsweringNode): Generator<Problem> {
+  const sizeBytes = highestOf(seen, "rowBytes");
+  const limitBytes = highestOf(seen, "rowLimitBytes");
+  if (limitBytes === 0 || sizeBytes < quotaShare * limitBytes) return;
+  yield {
+    kind: "quota",
+    severity: sizeBytes >= fullShare * limitBytes ? "critical" : "warning",
+    nodes: [],
+    problem: `the tables have ${showBytes(sizeBytes)} of their limit of ${showBytes(limitBytes)}, and rows that do not fit are refused`,
+    remedy: "Delete rows, or enlarge the disks or rowLimitBytes, and restart the nodes one by one.",
+  };
+}
+
 export function* callProblems({ node, status: { executor } }: AnsweringNode): Generator<Problem> {
   if (executor === undefined) return;
   for (const { machine, version, reason } of executor.failedBegins) {

@@ -72,6 +72,7 @@ export function replicationOf<Message, Entry>(
               random,
               leader: () => learner.leader ?? 0,
               members: () => facts?.all ?? [],
+              rowLimitBytes: () => facts?.rowLimitBytes ?? Infinity,
               // The protocols that run machines have both messages.
               send: (message) => front.send(addressOf("proposer", node), message as Request),
             })

@@ -163,13 +163,14 @@ export class Dispatcher {
 
   status(): RoleStatus {
     const machineBytes = this.#data?.sizeBytes ?? 0;
-    return this.#batches === undefined
-      ? { machineBytes }
-      : {
-          machineBytes,
-          epoch: this.#batches.epoch,
-          ...(this.#limitBytes > 0 && { machineLimitBytes: this.#limitBytes }),
-        };
+    if (this.#batches === undefined) return { machineBytes };
+    const rowLimitBytes = this.#options.rowLimitBytes?.() ?? Infinity;
+    return {
+      machineBytes,
+      epoch: this.#batches.epoch,
+      ...(this.#limitBytes > 0 && { machineLimitBytes: this.#limitBytes }),
+      ...(rowLimitBytes < Infinity && this.#data?.isEmpty === false && { rowLimitBytes }),
+    };
   }
 
   close(): void {

@@ -14,6 +14,7 @@ export const clusterSettings = [
   "snapshotBytes",
   "segmentBytes",
   "quotaBytes",
+  "rowLimitBytes",
 ] as const;
 
 export interface NodeConfig {
@@ -58,6 +59,8 @@ export interface NodeConfig {
   readonly segmentBytes?: number | undefined;
   /** The limit for the size of the store, machines and jobs. The lowest of all members counts. */
   readonly quotaBytes?: number | undefined;
+  /** The limit for the size of all tables. The lowest of all members counts. */
+  readonly rowLimitBytes?: number | undefined;
   /** The continuous backup; undefined for none. */
   readonly backup?: BackupConfig | undefined;
   /** The files of the node's certificate, or "plain" for a network without TLS. */

@@ -186,6 +186,12 @@ export const nodeVariables = [
     value: "NUMBER",
     about: "Limit for the size of the store, machines and jobs in bytes",
   },
+  {
+    name: "row-limit-bytes",
+    path: ["rowLimitBytes"],
+    value: "NUMBER",
+    about: "Limit for the size of all tables in bytes",
+  },
   { name: "segment-bytes", path: ["segmentBytes"], value: "NUMBER", about: "Size of a log file in bytes" },
   {
     name: "backup",

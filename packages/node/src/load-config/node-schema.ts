@@ -109,6 +109,7 @@ export const nodeFields = {
   snapshotBytes: Schema.optional(wholeNumber(1, Number.MAX_SAFE_INTEGER)),
   segmentBytes: Schema.optional(wholeNumber(1, Number.MAX_SAFE_INTEGER)),
   quotaBytes: Schema.optional(wholeNumber(minQuotaBytes, maxQuotaBytes)),
+  rowLimitBytes: Schema.optional(wholeNumber(minQuotaBytes, Number.MAX_SAFE_INTEGER)),
   backup: Schema.optional(backupSettings),
   tls: plainOr(certificateFiles, "certificate, key and authority"),
   clients: Schema.optional(

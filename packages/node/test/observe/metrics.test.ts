@@ -81,6 +81,8 @@ test("three nodes report the same values to Prometheus and OpenTelemetry", async
     "synod_certificate_end_timestamp_seconds",
     "synod_authority_end_timestamp_seconds",
     "synod_machine_limit_bytes",
+    "synod_row_bytes",
+    "synod_row_limit_bytes",
     "synod_snapshot_timestamp_seconds",
   ];
   // No executor starts in a cluster without machines.

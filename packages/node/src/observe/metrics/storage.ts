@@ -88,6 +88,18 @@ export const storageMetrics: readonly Metric[] = [
     read: fieldOf("learner", "machineLimitBytes"),
   },
   {
+    name: "synod_row_bytes",
+    type: "gauge",
+    help: "What tables, indexes and the stored objects of machines take.",
+    read: fieldOf("learner", "rowBytes"),
+  },
+  {
+    name: "synod_row_limit_bytes",
+    type: "gauge",
+    help: "The limit for that; only on the leader.",
+    read: fieldOf("learner", "rowLimitBytes"),
+  },
+  {
     name: "synod_log_bytes",
     type: "gauge",
     help: "Bytes of a role's log on the disk.",
