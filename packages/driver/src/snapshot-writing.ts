@@ -5,6 +5,7 @@ import { MachineError, partsOf, type Replica } from "@synod/replica/internal";
 import { rowParts, type ReplicaRows } from "@synod/rows/internal";
 import type { SnapshotWriter, StorageError } from "@synod/storage";
 import { withMemberships } from "./membership-snapshot.ts";
+import { LogReserve, type Covered, type Mark } from "./log-reserve.ts";
 import type { OwnSnapshots } from "./own-snapshots.ts";
 import {
   catchUpBytes,
@@ -63,10 +64,8 @@ interface ReplicaState {
 
 /** A snapshot that is being written. */
 interface Outgoing {
-  readonly slot: number;
+  readonly mark: Mark;
   readonly parts: Iterator<Uint8Array>;
-  /** The history of memberships after `slot`. */
-  readonly memberships: Uint8Array;
   readonly writer: SnapshotWriter;
   readonly hasRows: boolean;
   /** The bytes written so far. */
@@ -110,6 +109,9 @@ export class SnapshotWriting<Message, Entry> {
   /** Whether the newest snapshot relies on this node's store for its rows. */
   lacksRows = false;
   #wantsRowsUntilMs = -Infinity;
+  readonly #reserve = new LogReserve();
+  /** Whether somebody waits until the log is dropped up to the next snapshot. */
+  #isAwaited = false;
 
   constructor(options: WritingOptions<Message, Entry>, snapshots: OwnSnapshots, state: ReplicaState) {
     this.#options = options;
@@ -124,6 +126,7 @@ export class SnapshotWriting<Message, Entry> {
     if (this.#applied >= this.#nextTrial && this.#options.replica.halted === undefined) this.#trySnapshot();
     this.#bytesSince += sizeBytes;
     this.#valuesSince += 1;
+    this.#reserve.applied(sizeBytes);
     this.#workMsSince += workMs;
     this.#settled = isSettled;
     if (this.#writing !== undefined) this.#writing.appliedBytes += sizeBytes;
@@ -137,6 +140,7 @@ export class SnapshotWriting<Message, Entry> {
   /** The replica has the snapshot of another node. It needs its own soon, because its log may lack earlier slots. */
   installed(): void {
     this.#settled = true;
+    this.#isAwaited = true;
     this.#bytesSince = Infinity;
   }
 
@@ -166,6 +170,8 @@ export class SnapshotWriting<Message, Entry> {
 
   /** See `Consumer.snapshot`. */
   now(): boolean {
+    this.#isAwaited = true;
+    this.#report(this.#reserve.release());
     if (this.#settled) this.guard(() => this.#beginUnlessTaken(), this.#unwritten);
     else this.#bytesSince = Infinity;
     return this.#settled;
@@ -231,7 +237,8 @@ export class SnapshotWriting<Message, Entry> {
     const own = this.#ownParts(writer);
     const rest = this.#state.memberships() === undefined ? own : withMemberships(memberships, own);
     const parts = rows === undefined || rows.position.number === 0 ? rest : withRows(rows, hasRows, rest, own);
-    const writing = { slot, parts, memberships, writer, hasRows, sizeBytes: 0, appliedBytes: 0, writeMs: 0 };
+    const mark = this.#reserve.markOf({ slot, memberships });
+    const writing = { mark, parts, writer, hasRows, sizeBytes: 0, appliedBytes: 0, writeMs: 0 };
     this.#writing = writing;
     this.#writeNext(writing);
   }
@@ -282,7 +289,7 @@ export class SnapshotWriting<Message, Entry> {
   #written(writing: Outgoing, failure: StorageError | undefined): void {
     // The replica may have been closed meanwhile.
     if (this.#writing !== writing) return;
-    const { act, learner } = this.#options;
+    const { act, learner, mayExtendLog = false } = this.#options;
     if (failure !== undefined) return this.#unwritten(failure);
     this.#writing = undefined;
     this.#snapshots.written();
@@ -294,11 +301,18 @@ export class SnapshotWriting<Message, Entry> {
     this.lacksRoom = false;
     this.#nextTrial = Infinity;
     this.failure = this.#reportedFailure = undefined;
-    act((out) => {
-      learner.snapshotted(writing.slot, out, writing.memberships);
-      learner.needsLog?.(neededLogBytes(writing.sizeBytes), out);
-    });
+    const keepsReserve = mayExtendLog && !writing.hasRows && !this.#isAwaited;
+    const copyBytes = keepsReserve ? (this.#state.rows?.position.sizeBytes ?? 0) : 0;
+    this.#isAwaited = false;
+    this.#report(this.#reserve.add(writing.mark, copyBytes));
+    const logBytes = neededLogBytes(writing.sizeBytes + Math.min(copyBytes, limits.logBytes));
+    if (learner.needsLog !== undefined) act((out) => learner.needsLog?.(logBytes, out));
     this.whenDue();
+  }
+
+  #report(covered: Covered | undefined): void {
+    const { act, learner } = this.#options;
+    if (covered !== undefined) act((out) => learner.snapshotted(covered.slot, out, covered.memberships));
   }
 
   /**
@@ -310,6 +324,7 @@ export class SnapshotWriting<Message, Entry> {
     this.withoutRoom += 1;
     if (!this.lacksRoom) this.#options.lacksRoom?.(failure);
     this.lacksRoom = true;
+    this.#report(this.#reserve.release());
     this.#goOnWithout();
     // There may be room again soon, but the next snapshot of a large state would be due only much later. So it is made
     // due earlier.
