@@ -6,6 +6,8 @@ import type { Actor } from "./actor.ts";
 
 /** After this many milliseconds, writing a snapshot is given up. */
 const mostMs = 600_000;
+/** A copy of the rows gets one more millisecond for each of these bytes. */
+const rowBytesPerMs = 2000;
 /**
  * In protocols where replicas may apply commands in different orders for a moment, how long to wait until they agree,
  * in milliseconds.
@@ -20,6 +22,7 @@ const settlingMs = 5000;
 export async function freshSnapshot(learner: Actor, isRunning: () => boolean, withRows = false): Promise<void> {
   const before = learner.status();
   const wanted = Number(before["delivered"]);
+  const limitMs = mostMs + (withRows ? Number(before["rowBytes"] ?? 0) / rowBytesPerMs : 0);
   const since = performance.now();
   const isWritten = ({ snapshotSlot, snapshotLacksRows }: RoleStatus): boolean =>
     !(Number(snapshotSlot) < wanted || (withRows && snapshotLacksRows === true));
@@ -37,6 +40,6 @@ export async function freshSnapshot(learner: Actor, isRunning: () => boolean, wi
         "replicas may have applied the last commands in different orders; try again when the cluster has a leader",
       );
     }
-    if (waitedMs > mostMs) throw new Error(`no snapshot was written within ${mostMs / 1000} s`);
+    if (waitedMs > limitMs) throw new Error(`no snapshot was written within ${Math.round(limitMs / 1000)} s`);
   }
 }

@@ -11,7 +11,7 @@ export function newClusterName(): string {
   return `${random.slice(0, 14)}8${random.slice(15, 19)}e${random.slice(20)}`;
 }
 
-/** The format of the cluster's folders. They have the same layout, and differ in the store of the first slot. */
+/** The format of folders that introduced the store of the cluster's first slot. */
 export function formatOf(cluster: string): 3 | 4 | 5 {
   const [, variant] = /^[\da-f]{8}-[\da-f]{4}-8[\da-f]{3}-([\da-f])[\da-f]{3}-[\da-f]{12}$/.exec(cluster) ?? [];
   return variant === undefined ? 3 : variant === "e" ? 5 : 4;

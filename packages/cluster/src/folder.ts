@@ -9,7 +9,7 @@ import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
 import { join, resolve } from "node:path";
 import { keptIdentity, makeKeys, type Identity } from "./identity.ts";
-import { formatOf, newClusterName } from "./cluster-name.ts";
+import { newClusterName } from "./cluster-name.ts";
 import type { AnyMarker, Marker } from "./marker.ts";
 import { nobody, nodesOf, planOf, type Comings } from "./roster.ts";
 import { syncCopiedFolder } from "./sync-copy.ts";
@@ -18,8 +18,9 @@ import { unfinishedRecovery } from "./unfinished-recovery.ts";
 /** What the folder of a node contains before its first start. */
 const ownFiles = /^(node-\d+|machine-version|places|(cluster|generation|places|revoked)\.json)$/;
 
-/** The versions of the folder that this release reads. */
-const formats = [3, 4, 5];
+/** The version of the folder that this release writes, and those that it reads. */
+const format = 6;
+const formats = [3, 4, 5, format];
 
 /** The version of a folder whose nodes have moved to folders of their own. No release starts from such a folder. */
 export const takenApartFormat = 0;
@@ -114,12 +115,11 @@ export const openFolder = Effect.fnUntraced(function* (
   return yield* attempt(folder, () => {
     // The disk gets its name at the first start. So if an unused folder was copied, the other nodes notice the second copy.
     const isNameless = own?.isNew === false && found.disk === undefined;
-    const named = isNameless ? { ...found, disk: newDisk() } : found;
-    if (isNameless) {
-      // The folder may just have been copied here. It may also have files of others, and closing those of the lock would release it.
-      syncCopiedFolder(folder, (name) => ownFiles.test(name));
-      writeMarker(folder, named);
-    }
+    const named = { ...found, format, ...(isNameless && { disk: newDisk() }) };
+    // The folder may just have been copied here. It may also have files of others, and closing those of the lock would release it.
+    if (isNameless) syncCopiedFolder(folder, (name) => ownFiles.test(name));
+    // An earlier release would misread what this one logs, so the format changes before any role starts.
+    if (isNameless || found.format !== format) writeMarker(folder, named);
     return begun(keeper(folder, partOf(plan, own), named, false), plan, own);
   });
 });
@@ -149,7 +149,7 @@ function makeFolder(path: string, whole: Plan, machine: string, begun: string | 
     );
   }
   const marker = {
-    format: formatOf(cluster),
+    format,
     protocol,
     cluster,
     ...(own === undefined ? {} : { node: own.node }),

@@ -7,8 +7,8 @@ import {
   MemoryRows,
   readWrites,
   ReplicaRows,
-  rowParts,
   splitRows,
+  withChangedRest,
   type RowSource,
 } from "@synod/rows/internal";
 import { restoredParts, KeyValueMachine, storeMachine } from "@synod/store/internal";
@@ -28,17 +28,15 @@ import { StoreWithMachines } from "./store-with-machines.ts";
  * @param isCurrent whether the store of an earlier release becomes current, as it does in a new cluster
  * @throws SnapshotMismatch when the backup belongs to another machine or format; DecodeError when it is damaged
  */
-export function* withoutSessions(
+export function withoutSessions(
   parts: Iterable<Uint8Array>,
   machineName: string,
   slot?: number,
   isCurrent = false,
 ): Generator<Uint8Array, undefined> {
-  const { position, hasRows, blocks, rest } = splitRows(parts);
-  if (!hasRows) throw new SnapshotMismatch("mark", "only the position of the rows", "all rows");
-  yield* rowParts(position, blocks);
   const store = new KeyValueMachine();
-  return yield* restoredParts(rest, { machineName, slot, isCurrent, store, machine: new StoreWithMachines(store) });
+  const restoring = { machineName, slot, isCurrent, store, machine: new StoreWithMachines(store) };
+  return withChangedRest(parts, (rest) => restoredParts(rest, restoring));
 }
 
 /**

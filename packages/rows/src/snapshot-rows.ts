@@ -121,6 +121,23 @@ export function splitRows(snapshot: Iterable<Uint8Array>): SplitRows {
   return { ...reader.start, blocks: blocks(), rest: rest() };
 }
 
+/** @throws DecodeError if the snapshot relies on the store of its node, so that it is no backup */
+export function requireRows({ hasRows }: RowsStart): void {
+  if (!hasRows) throw new DecodeError("rows", 0, "a snapshot with its rows");
+}
+
+/** Passes the rows of a snapshot on, block by block, and changes its rest. @throws DecodeError, also like `requireRows` */
+export function* withChangedRest(
+  snapshot: Iterable<Uint8Array>,
+  change: (rest: Iterable<Uint8Array>) => Iterable<Uint8Array>,
+): Generator<Uint8Array, undefined> {
+  const split = splitRows(snapshot);
+  requireRows(split);
+  yield* rowParts(split.position, split.blocks);
+  yield* change(split.rest);
+  return undefined;
+}
+
 function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
   if (first.length === 0) return second;
   const both = new Uint8Array(first.length + second.length);

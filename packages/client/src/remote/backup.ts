@@ -19,8 +19,8 @@ export interface BackupOptions {
   readonly signal: AbortSignal;
 }
 
-/** How long to wait for a node, in milliseconds. The node writes its whole state before it answers. */
-const writingMs = 600_000;
+/** A node writes its whole state before it answers. It gives up earlier by itself, after a time that fits the size of its rows. */
+const writingMs = 24 * 3_600_000;
 const partMs = 30_000;
 const cancelMs = 500;
 

@@ -3,8 +3,8 @@
  *
  *     a line in JSON: the origin of the state | parts | an empty part
  *
- * A part consists of its length in 4 bytes, a checksum in 4 bytes, and the bytes; all parts together are the snapshot
- * of a replica. Each checksum continues from the previous one, beginning with that of the first line. So a missing,
+ * A part consists of its length in 4 bytes, a checksum in 4 bytes, and the bytes; all parts together are the rows and
+ * the snapshot of a replica. Each checksum continues from the previous one, beginning with that of the first line. So a missing,
  * repeated or misplaced part is detected.
  */
 import { ConfigurationError } from "@synod/calls/internal";
@@ -16,7 +16,8 @@ import * as Schema from "effect/Schema";
 import type * as Scope from "effect/Scope";
 import { showCause } from "../config/sources.ts";
 
-const formatVersion = 1;
+/** Format 1 has no rows, and is otherwise the same. */
+const formatVersion = 2;
 const partHeadBytes = 8;
 /**
  * The largest part that this version writes. A longer one in a file counts as damage, so that a damaged length cannot
@@ -42,7 +43,6 @@ const About = Schema.Struct({
 });
 export type About = Omit<typeof About.Type, "synod" | "format">;
 
-/** @param state the snapshot of a replica, in parts of at most `partBytes` */
 export function* encodeBackup(about: About, state: Iterable<Uint8Array>): Generator<Uint8Array, undefined> {
   const line = Buffer.from(`${JSON.stringify({ synod: "snapshot", format: formatVersion, ...about })}\n`);
   let checksum = crc32c(line);
@@ -55,7 +55,9 @@ export function* encodeBackup(about: About, state: Iterable<Uint8Array>): Genera
     return part;
   };
   yield line;
-  for (const part of state) if (part.length > 0) yield encode(part);
+  for (const part of state) {
+    for (let at = 0; at < part.length; at += partBytes) yield encode(part.subarray(at, at + partBytes));
+  }
   yield encode(noBytes);
   return undefined;
 }
@@ -118,8 +120,8 @@ function openBackup(file: OpenFile): Backup {
   const text = new TextDecoder().decode(line);
   const about = Option.getOrUndefined(Schema.decodeUnknownOption(Schema.fromJsonString(About))(text));
   if (about === undefined) throw refusal(file, "expected a backup, which synod snapshot writes");
-  if (about.format !== formatVersion) {
-    throw refusal(file, `it has format ${about.format}, and this version of synod reads format ${formatVersion}`);
+  if (about.format < 1 || about.format > formatVersion) {
+    throw refusal(file, `it has format ${about.format}, and this version of synod reads formats 1 to ${formatVersion}`);
   }
   return { about, restoredSlot: restoredSlotOf(about.slot, Date.now()), state: () => stateOf(file, line) };
 }

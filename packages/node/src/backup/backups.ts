@@ -3,6 +3,7 @@
  * other, at its own speed.
  */
 import { splitMemberships } from "@synod/driver/internal";
+import { splitRows, withChangedRest } from "@synod/rows/internal";
 import { openNewestSnapshot, type SnapshotFile } from "@synod/storage/internal";
 import { randomInt } from "node:crypto";
 import { clearTimeout, setTimeout } from "node:timers";
@@ -14,7 +15,7 @@ export interface BackupsOptions {
   readonly folder: string;
   /** Whether the snapshots also contain the members of the cluster. */
   readonly hasMemberships: boolean;
-  /** Makes the learner write a snapshot of everything applied so far. */
+  /** Makes the learner write a snapshot of everything applied so far, with all rows. */
   readonly makeSnapshot: () => Promise<void>;
 }
 
@@ -67,7 +68,7 @@ export class Backups {
     } finally {
       this.#waiting -= 1;
     }
-    const file = openNewestSnapshot(folder);
+    const file = openWithRows(folder);
     if (file === undefined) throw new Error("the cluster is still empty, so there is nothing to back up");
     this.#last += 1;
     const backup = this.#last;
@@ -108,8 +109,19 @@ export class Backups {
 
 /** The file is read only when the first part is requested. So it is closed even if a part is damaged. */
 function* stateOf(file: SnapshotFile, hasMemberships: boolean): Generator<Uint8Array, undefined> {
-  yield* hasMemberships ? splitMemberships(partsOf(file)).parts : partsOf(file);
-  return undefined;
+  return yield* withChangedRest(partsOf(file), (rest) => (hasMemberships ? splitMemberships(rest).parts : rest));
+}
+
+/** The newest snapshot; undefined if there is none. @throws Error if it lacks its rows; StorageError */
+export function openWithRows(folder: string): SnapshotFile | undefined {
+  const file = openNewestSnapshot(folder);
+  try {
+    if (file === undefined || splitRows(partsOf(file)).hasRows) return file;
+    throw new Error("the snapshot for the backup was replaced before it could be read; try again");
+  } catch (failure) {
+    file?.close();
+    throw failure;
+  }
 }
 
 export function* partsOf(file: SnapshotFile): Generator<Uint8Array, undefined> {

@@ -11,6 +11,7 @@ import { withMemberships } from "@synod/driver/internal";
 import { withoutMachines, withoutSessions } from "@synod/node-state/internal";
 import { unchanged, type NodeRole } from "@synod/protocol/internal";
 import { SnapshotMismatch } from "@synod/replica/internal";
+import { withChangedRest } from "@synod/rows/internal";
 import { FileLog, FileSnapshots, nodeFiles, SnapshotFile, StorageError } from "@synod/storage/internal";
 import { ByteWriter, DecodeError, newCodec } from "@synod/wire";
 import { builtInMachines } from "@synod/workflows/internal";
@@ -89,7 +90,8 @@ function stateOf(
   const runsMachines = plan.joiners !== undefined;
   const kept = runsMachines ? backup.state() : withoutMachines(backup.state(), machine, builtInMachines);
   const state = withoutSessions(kept, machine, slot, isCurrent);
-  return keepsMemberships(plan) ? withMemberships(memberships, state) : state;
+  if (!keepsMemberships(plan)) return state;
+  return withChangedRest(state, (rest) => withMemberships(memberships, rest[Symbol.iterator]()));
 }
 
 function* copyOf(folder: string, slot: number): Generator<Uint8Array, undefined> {

@@ -72,7 +72,7 @@ export interface TailReport {
   readonly revision: number;
   /** The highest slot that the node has voted for. It may be acknowledged although the node has not applied it. */
   readonly votedSlot?: number;
-  /** The slot and the size of the node's newest snapshot. */
+  /** The slot of the node's newest snapshot, and its size with all rows. */
   readonly snapshotSlot: number;
   readonly snapshotBytes: number;
   /** The replicas have differed, or a machine has migrated, up to this slot. So the log before it may not give their state. */

@@ -122,11 +122,12 @@ obeyParent<StateControl>({
     const { store, revision } = facts;
     backupReport = report;
     if (store !== undefined) proposeIn(store);
-    const { delivered = 0, snapshotSlot = 0, snapshotBytes = 0, settledSlot = 0 } = thread.statusOf("learner");
+    const learner = thread.statusOf("learner");
+    const { delivered = 0, snapshotSlot = 0, snapshotBytes = 0, settledSlot = 0, rowBytes = 0 } = learner;
     const status = {
       slot: Number(delivered),
       snapshotSlot: Number(snapshotSlot),
-      snapshotBytes: Number(snapshotBytes),
+      snapshotBytes: Number(snapshotBytes) + (learner["snapshotLacksRows"] === true ? Number(rowBytes) : 0),
       settledSlot: Number(settledSlot),
     };
     const records = tail?.read(after, minBytes);

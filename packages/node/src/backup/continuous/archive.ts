@@ -23,7 +23,8 @@ import {
 } from "./names.ts";
 import type { Target } from "./target.ts";
 
-const formatVersion = 1;
+/** Format 1 has no rows in its snapshots and its log, and is otherwise the same. */
+const formatVersion = 2;
 const checksumBytes = 4;
 /** How many folders are listed at a time. */
 const listsAtOnce = 16;
@@ -190,8 +191,10 @@ export class Archive {
     const header = Option.getOrUndefined(readHeader(new TextDecoder().decode(line)));
     if (header === undefined) throw new BadFile(`${shown} is damaged: it is not a file of a backup`);
     const { format, file, previous, encryption } = header;
-    if (format !== formatVersion)
-      throw new BackupError(`${shown} has format ${format}, and this version of synod reads format ${formatVersion}`);
+    if (format < 1 || format > formatVersion)
+      throw new BackupError(
+        `${shown} has format ${format}, and this version of synod reads formats 1 to ${formatVersion}`,
+      );
     if (file !== this.#path(name)) throw new BadFile(`${shown} is damaged: it has the contents of ${file}`);
     const body = bytes.subarray(line.length, end);
     if (encryption === undefined && lastSlotIn(name) > this.expected.plainThrough)

@@ -2,6 +2,7 @@
 import { splitMemberships } from "@synod/driver/internal";
 import { majority, membershipOf, Memberships, type Membership } from "@synod/protocol/internal";
 import { recordsOf } from "@synod/replica/internal";
+import { RowsReader } from "@synod/rows/internal";
 import { DecodeError } from "@synod/wire";
 import type { Archive } from "./archive.ts";
 import { BadFile } from "./backup-error.ts";
@@ -16,7 +17,7 @@ const unchanged = Memberships.first(membershipOf([1], majority(1)), 1);
 export async function lastMembership(archive: Archive, signal?: AbortSignal): Promise<Membership | undefined> {
   const catalog = await archive.catalog();
   for (const snapshot of catalog.snapshots.filter(({ isComplete }) => isComplete).toReversed()) {
-    let history = await historyIn(archive, snapshot);
+    let history = await historyIn(archive, snapshot, signal);
     if (history === undefined) continue;
     for await (const [log, file] of archive.readEach(logsAfter(catalog.logs, snapshot.slot))) {
       signal?.throwIfAborted();
@@ -29,11 +30,22 @@ export async function lastMembership(archive: Archive, signal?: AbortSignal): Pr
   return undefined;
 }
 
-async function historyIn(archive: Archive, snapshot: SnapshotEntry): Promise<Memberships | undefined> {
+async function historyIn(
+  archive: Archive,
+  snapshot: SnapshotEntry,
+  signal?: AbortSignal,
+): Promise<Memberships | undefined> {
   try {
-    const first = partsOf(snapshot, await readManifest(archive, snapshot)).slice(0, 1);
-    const parts = await Promise.all(first.map(async ({ name }) => (await archive.read(name)).body));
-    return unchanged.from(splitMemberships(parts).memberships);
+    const reader = new RowsReader();
+    const rest: Uint8Array[] = [];
+    // The history follows the rows, and may reach into the next part.
+    for await (const [, part] of archive.readEach(partsOf(snapshot, await readManifest(archive, snapshot)))) {
+      signal?.throwIfAborted();
+      if (part instanceof BadFile) throw part;
+      const taken = reader.take(part.body);
+      if (taken.rest !== undefined && rest.push(taken.rest) === 2) break;
+    }
+    return unchanged.from(splitMemberships(rest).memberships);
   } catch (failure) {
     if (!(failure instanceof BadFile || failure instanceof DecodeError)) throw failure;
     return undefined;

@@ -5,14 +5,14 @@
 import type { NoticeEvent } from "@synod/actors";
 import type { BackupState, BackupReport } from "@synod/node-state/internal";
 import type { LogRecords } from "@synod/replica/internal";
-import { errorMessage, openNewestSnapshot } from "@synod/storage/internal";
+import { errorMessage } from "@synod/storage/internal";
 import { once } from "node:events";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { BackupConfig } from "../../config/node-config.ts";
 import { pause } from "../../pause.ts";
 import type { TailReport } from "../../thread-calls/calls.ts";
-import type { BackupsOptions } from "../backups.ts";
+import { openWithRows, type BackupsOptions } from "../backups.ts";
 import type { Archive } from "./archive.ts";
 import { CautiousClock } from "./cautious-clock.ts";
 import { headMs, LogWriter } from "./log-writer.ts";
@@ -358,7 +358,7 @@ export class BackupWriter {
     await snapshots.makeSnapshot().finally(() => {
       this.#nextSnapshotAt = since + Math.max(fileMs, (performance.now() - beganAt) / snapshotShare);
     });
-    const file = openNewestSnapshot(snapshots.folder);
+    const file = openWithRows(snapshots.folder);
     if (file === undefined) return;
     try {
       const report = await this.#tail(Infinity);
