@@ -3,3 +3,4 @@ export * from "./index.ts";
 export * from "./damage.ts";
 export type { UnsyncedPiece } from "./disk.ts";
 export * from "./stored-records.ts";
+export { readWhole, writeWhole } from "../files.ts";

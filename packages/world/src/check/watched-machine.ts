@@ -70,6 +70,11 @@ export class WatchedMachine implements StateMachine {
     return this.#machine.format;
   }
 
+  /** The driver looks for the rows here. */
+  get rows(): unknown {
+    return "rows" in this.#machine ? this.#machine.rows : undefined;
+  }
+
   get migrations(): number {
     return this.#machine.migrations ?? 0;
   }

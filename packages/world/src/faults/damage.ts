@@ -6,6 +6,7 @@
 import { damagePlaces, losableSegments, type FaultyFiles, type Place } from "@synod/storage/internal/faults";
 import { microsecondsPerMillisecond as ms } from "../base/clock.ts";
 import type { Randomness } from "../base/randomness.ts";
+import { hasRowsFile, rowsPath } from "../nodes/disk-rows.ts";
 import { over, struck, type Drawn, type Fault, type FaultKind, type FaultTargets, type Victim } from "./fault.ts";
 
 /** The unit in which a disk writes. */
@@ -46,10 +47,14 @@ function harm(
 const latentCorruption: FaultKind = {
   name: "latent-corruption",
   group: "disk",
-  title: "durable data is damaged, before the last record of a log or in a snapshot",
+  title: "durable data is damaged, before the last record of a log, in a snapshot or in the rows",
   draw: drawDamage,
   begin: (fault, targets, randomness) =>
-    harm(fault, targets, randomness, ({ disk }) => corrupt(disk.files, randomness)),
+    harm(fault, targets, randomness, ({ disk: { files } }) => {
+      const sizeBytes = struckRowBytes(files, randomness);
+      if (sizeBytes > 0) files.damage(rowsPath, randomness.integer(0, sizeBytes - 1));
+      else corrupt(files, randomness);
+    }),
 };
 
 const misdirectedWrite: FaultKind = {
@@ -64,10 +69,11 @@ const misdirectedWrite: FaultKind = {
 const diskLost: FaultKind = {
   name: "disk-lost",
   group: "disk",
-  title: "a node loses its whole disk and is started with an empty one, or loses a segment of a log",
+  title: "a node loses its whole disk and is started with an empty one, or loses its rows or a segment of a log",
   draw: drawDamage,
   begin: (fault, targets, randomness) =>
     harm(fault, targets, randomness, (victim) => {
+      if (struckRowBytes(victim.disk.files, randomness) > 0) return victim.disk.files.lose(rowsPath);
       const segments = losableSegments(victim.disk.files);
       if (segments.length > 0 && randomness.chance(0.5)) {
         victim.disk.files.lose(randomness.pick(segments));
@@ -79,6 +85,14 @@ const diskLost: FaultKind = {
 };
 
 export const damage: readonly FaultKind[] = [latentCorruption, misdirectedWrite, diskLost];
+
+/** Draws whether the damage strikes the rows. Returns their durable size then, and otherwise 0. */
+function struckRowBytes(files: FaultyFiles, randomness: Randomness): number {
+  const rows = [...files.durableFiles()].find(({ path }) => path === rowsPath);
+  return rows !== undefined && hasRowsFile((folder) => files.names(folder)) && randomness.chance(0.5)
+    ? rows.stored.length
+    : 0;
+}
 
 /** Inverts some bits within 32 adjacent ones, which a CRC-32C always detects, or damages a whole sector. */
 function corrupt(files: FaultyFiles, randomness: Randomness): void {

@@ -10,7 +10,9 @@ import { firstEntryOf, StoreWithMachines, timeEntryFor, type MachinesHost } from
 import { addressOf, nodeOf, roleOf, tickMilliseconds, type Address } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
 import { Replica, type MachineError } from "@synod/replica/internal";
+import { ReplicaRows } from "@synod/rows/internal";
 import type { KeyValueMachine } from "@synod/store/internal";
+import { DiskRows, rowsPath, type DiskRowsOptions } from "../nodes/disk-rows.ts";
 import type { Cast, Life, Setting } from "../protocol.ts";
 import type { MultiCheckers } from "../protocols/multi/checkers.ts";
 import { newMultiProtocol, type MultiParts } from "../protocols/multi/multi.ts";
@@ -25,6 +27,7 @@ type Facts = Readonly<Record<string, unknown>>;
 export interface HostingParts {
   newMachine(store: KeyValueMachine, host: MachinesHost, node: number): StoreWithMachines;
   dispatcher(options: DispatcherOptions): Dispatcher;
+  rowStore(options: DiskRowsOptions): DiskRows;
 }
 
 export interface Hosting extends Partial<HostingParts>, Pick<SimulatedExecutorOptions, "copy" | "abortOf"> {
@@ -53,6 +56,10 @@ const partSizes = [200, 1000, 1900];
 const largePieceBytes = 100_000;
 /** After multiples of this slot, and after each new base, the rows of a replica are loaded. */
 const loadedSlots = 32;
+/** The probability that the nodes keep their rows only in memory and in snapshots, as those without a folder do. */
+const memoryChance = 0.1;
+/** The clock of a replication may be fast, so that short runs see the end of its long times. */
+const clockSpeeds = [1, 300, 300];
 
 export function hostingCast(setting: Setting, hosting: Hosting): HostingCast {
   const nodes = new Nodes(setting, hosting);
@@ -143,11 +150,14 @@ class Nodes {
       const known = this.#knownBy(node);
       known.members = options.memberships?.latest.membership.members ?? [];
       let sequence = 0;
+      const speed = this.#openRows(known.machine, life);
       return new Replication({
         ...options,
+        nowMs: () => speed * clock() * tickMilliseconds,
         newDispatcher: (parts) => this.#newDispatcher(parts, options, life),
         applied: (slot, value) => {
           options.applied?.(slot, value);
+          if (known.machine.rows.isAhead) this.#setting.reached.count("rows-ahead");
           if (slot % loadedSlots === 0 || this.#hosting.executions.hasNewBase(slot)) this.#load(node);
         },
         members: (members) => (known.members = members),
@@ -191,6 +201,22 @@ class Nodes {
     };
   }
 
+  /** Returns the speed of the clock that its limits assume. @throws StorageError */
+  #openRows(machine: StoreWithMachines, { address, number, files, after, isHarmed }: Life): number {
+    const { rowStore = (options) => new DiskRows(options) } = this.#hosting;
+    const { reached } = this.#setting;
+    const ofRun = this.#setting.randomness.stream("rows");
+    if (ofRun.chance(memoryChance)) return 1;
+    const speed = ofRun.pick(clockSpeeds);
+    const randomness = ofRun.stream(address, number);
+    machine.rows = new ReplicaRows(rowStore({ files, after, isHarmed, randomness, reached }), {
+      commitMs: speed * ofRun.pick([0, 20, 300]),
+      commitBytes: ofRun.pick([3000, 30_000]),
+      snapshotBytes: ofRun.pick([0, 0, 0, 2000]),
+    });
+    return speed;
+  }
+
   #newDispatcher(
     { respond, isInDoubt }: Pick<DispatcherOptions, "respond" | "isInDoubt">,
     { replica, learner, send }: Parameters<MultiParts["replication"]>[0],
@@ -208,7 +234,11 @@ class Nodes {
       randomness: randomness.stream("executor", node, number),
       wallClock: this.#hostOf(node).wallClock,
       pieceBytes: draw([...(this.#hosting.pieceSizes ?? []), largePieceBytes]),
-      took: (turn) => executions.took(executor, replica.appliedSlot, turn),
+      rows: known.machine.rows.store,
+      given() {
+        const slot = replica.appliedSlot;
+        return (turn) => executions.took(executor, slot, turn);
+      },
     });
     known.greetings.set(node, { node, ...codeFacts(executor.code) });
     this.#isConnected = false;
@@ -224,7 +254,8 @@ class Nodes {
         respond(client, reply);
       },
       send: (message) => send(addressOf("proposer", node), message),
-      notify: (notice) => notify?.(notice),
+      // A disk that cannot be read is no failure of the code.
+      notify: (notice) => (notice.includes(rowsPath) ? undefined : notify?.(notice)),
     };
     return dispatcher(options);
   }
@@ -232,7 +263,8 @@ class Nodes {
   #load(node: number): void {
     const { replica, machine } = this.#knownBy(node);
     if (replica === undefined || machine.data === undefined || machine.rows.isAhead) return;
-    const { blocks, close } = machine.rows.copy();
+    const { rows } = machine;
+    const { blocks, close } = rows.store instanceof DiskRows ? rows.store.inspect(() => rows.copy()) : rows.copy();
     const filled = [...blocks].filter(({ length }) => length > 0);
     close();
     this.#hosting.executions.holds(node, replica.appliedSlot, filled);

@@ -3,6 +3,7 @@ import { Executor, invocationKind } from "@synod/executor/internal";
 import type { ExecutorLink, Abort, Invocation, Turn, TurnResult } from "@synod/executor/internal";
 import type { CommandContext, MachineDefinition, Need } from "@synod/machines/internal";
 import { utf8 } from "@synod/replica/internal";
+import type { RowSource } from "@synod/rows/internal";
 import { crc32c } from "@synod/wire";
 import { builtInMachines } from "@synod/workflows/internal";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
@@ -37,17 +38,22 @@ export interface SimulatedExecutorOptions {
   readonly wallClock: () => number;
   readonly after: (delayMs: number, job: () => void) => void;
   readonly pieceBytes: number;
+  /** The store of its node. */
+  readonly rows: RowSource;
   /** Copies states and answers for `CodeRun.end`. Without it, they are left out. */
   readonly copy?: ((value: unknown) => unknown) | undefined;
   /** Draws whether the executor ends in this turn, and why. */
   readonly abortOf?: ((runs: readonly CodeRun[]) => Abort | undefined) | undefined;
-  readonly took: (turn: TakenTurn) => void;
+  /** Called when it is given a turn. The result gets that turn, unless the executor ends. */
+  readonly given: () => (turn: TakenTurn) => void;
 }
 
 /** The time of a run of users' code. With the longest, a turn has no time for all calls. */
 const invocationsMs = [0, 0, 0.1, 4];
-/** The most time for the messages of a turn. */
+/** The most time for each of the two messages of a turn. */
 const delaysMs = [0.1, 0.1, 0.1, 2, 2, 20];
+/** With the smallest, the cache has one row. */
+const cachesBytes = [1, 2000, 1_000_000];
 
 export class SimulatedExecutor implements ExecutorLink {
   code: readonly Need[];
@@ -70,7 +76,15 @@ export class SimulatedExecutor implements ExecutorLink {
   }
 
   run(turn: Turn, done: (outcome: TurnResult | Abort) => void): void {
-    const { randomness, wallClock, after, abortOf, took } = this.#options;
+    const { randomness, after, given } = this.#options;
+    const took = given();
+    const sent = copyOf(turn);
+    // The store may change while the turn is on its way.
+    after(randomness.next() * randomness.pick(delaysMs), () => this.#take(sent, took, done));
+  }
+
+  #take(turn: Turn, took: (turn: TakenTurn) => void, done: (outcome: TurnResult | Abort) => void): void {
+    const { randomness, wallClock, after, abortOf } = this.#options;
     const executor = (this.#executor ??= this.#newExecutor());
     this.#runs = [];
     this.#spentMs = 0;
@@ -78,14 +92,14 @@ export class SimulatedExecutor implements ExecutorLink {
     const result = withGlobals(globals, () => executor.turn(turn));
     // An executor has no effect but its result. So to drop both is the same as to end it at any point of the turn.
     const abort = abortOf?.(this.#runs);
-    if (abort === undefined) took({ turn, result, runs: this.#runs });
-    else this.#executor = undefined;
+    if (abort !== undefined) this.#executor = undefined;
+    else if (result.fault === undefined) took({ turn, result, runs: this.#runs });
     this.code = result.code;
     after(this.#spentMs + randomness.next() * randomness.pick(delaysMs), () => done(abort ?? result));
   }
 
   #newExecutor(): Executor {
-    const { now, wallClock, pieceBytes } = this.#options;
+    const { now, wallClock, pieceBytes, rows, randomness } = this.#options;
     return new Executor(
       builtInMachines,
       this.#code.map((each) => this.#observed(each)),
@@ -95,6 +109,8 @@ export class SimulatedExecutor implements ExecutorLink {
         random: this.#random,
         heapBytes: Infinity,
         pieceBytes,
+        openRows: () => rows,
+        cacheBytes: randomness.pick(cachesBytes),
         enter: (...invocation) => this.#enter(invocation),
       },
     );
@@ -147,4 +163,15 @@ export class SimulatedExecutor implements ExecutorLink {
       throw error;
     }
   }
+}
+
+/** As a message to another thread has it. */
+function copyOf(turn: Turn): Turn {
+  return {
+    ...turn,
+    feed: turn.feed.map((part) => part.slice()),
+    requests: turn.requests.map((request) => request.slice()),
+    reads: turn.reads.map(({ client, query }) => ({ client, query: query.slice() })),
+    unmet: [...turn.unmet],
+  };
 }
