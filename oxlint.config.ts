@@ -32,6 +32,7 @@ const borders = [
   importsOnly("linearizability", []),
   importsOnly("wire", ["protocol"]),
   ...["storage", "transports", "signatures", "replica"].map((name) => importsOnly(name, ["protocol", "wire"])),
+  importsOnly("rows", ["protocol", "wire", "storage"]),
   importsOnly("store", ["protocol", "wire", "replica"]),
   neverImports("executor", ["jobs", "workflows"]),
   neverImports("jobs", ["workflows"]),
@@ -142,11 +143,12 @@ export default defineConfig({
       rules: { "no-restricted-properties": ["error", { property: "existsSync", message: guesses }] },
     },
     withoutImports(allSources, partsOfEffect),
-    withoutImports(sourcesOf("driver", "etcd", "signatures", "storage", "transports"), noEffect),
+    withoutImports(sourcesOf("driver", "etcd", "rows", "signatures", "storage", "transports"), noEffect),
     withoutImports(
       [
         ...sourcesOf("wire", "replica", "store", "values", "machines", "executor", "node-state"),
         ...sourcesOf("linearizability", "stage", "world", "museum", "simulator"),
+        "packages/rows/src/*.ts",
         ...machineFolders,
       ],
       noEffect,

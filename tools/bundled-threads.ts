@@ -15,6 +15,7 @@ const folder = join(root, "node_modules", ".synod-threads");
 const scripts: ReadonlyMap<string, string> = new Map([
   ["packages/actors/src/worker-script.ts", "packages/actors/src/worker.ts"],
   ["packages/actors/src/executor/executor-handle.ts", "packages/actors/src/executor/executor-thread.ts"],
+  ["packages/actors/src/rows/writer-handle.ts", "packages/actors/src/rows/writer-thread.ts"],
   ["packages/node/src/threads/node-threads.ts", "packages/node/src/threads/consensus-thread.ts"],
   ["packages/node/src/threads/state-handle.ts", "packages/node/src/threads/state-thread.ts"],
   ["packages/signatures/src/pool.ts", "packages/signatures/src/pool-thread.ts"],

@@ -3,6 +3,7 @@ import type { Host, SnapshotRefusal } from "@synod/driver/internal";
 import { addressOf } from "@synod/protocol";
 import type { AnyMessage, Clock, NodeRole, Random, RoleStatus, Signatures } from "@synod/protocol";
 import type { MachineError, StateMachine } from "@synod/replica";
+import { SqliteRows } from "@synod/rows/internal/sqlite";
 import {
   FileLog,
   FileSnapshots,
@@ -24,6 +25,7 @@ import { NodeStarts } from "./node-starts.ts";
 import { lacksFiles } from "./passing-failures.ts";
 import type { ActorContext as RoleContext, RunnableProtocol } from "./protocols/hosted.ts";
 import type { Pulse } from "./pulse.ts";
+import { WriterHandle } from "./rows/writer-handle.ts";
 import { usageOf } from "./store-usage.ts";
 
 export interface Actor {
@@ -126,6 +128,7 @@ export function newActor(role: NodeRole, context: ActorContext): Actor {
     comparing: context.comparing,
     executing: context.executing,
     openSnapshots: () => openSnapshots(storage, context, snapshotSyncs),
+    openRows: storage.kind === "file" ? () => openRows(storage, context, findsDamage) : undefined,
     snapshotBytes,
     signatures,
     later: pulse.later,
@@ -237,6 +240,17 @@ function openLog(
 function openSnapshots(storage: RoleStorage, { pulse }: ActorContext, syncs: SyncTimes): SnapshotStore {
   if (storage.kind === "memory") return new MemorySnapshots(storage.snapshots);
   return new FileSnapshots(snapshotFolder(storage), nodeFiles({ sync: "later", defers: pulse.expect, syncs }));
+}
+
+function openRows(
+  { folder }: RoleFolder,
+  { settings, pulse }: ActorContext,
+  damaged: (damage: StorageError) => void,
+): SqliteRows {
+  const rows = new SqliteRows(folder, new WriterHandle(`node ${settings.node} rows`, pulse.expect));
+  const { damageAtStart, place } = rows;
+  if (damageAtStart !== undefined) damaged(new StorageError("corrupt", place, damageAtStart.message));
+  return rows;
 }
 
 /** The time of the last snapshot, in milliseconds since 1970; undefined when there is none, or it cannot be read. */

@@ -17,3 +17,4 @@ export { syncFolderLater } from "./node-files.ts";
 export { readManifestOf } from "./presence.ts";
 export { trustThreadPool } from "./sync-threads.ts";
 export { DisplacedLog } from "./log-end.ts";
+export { loadSqlite } from "./load-sqlite.ts";

@@ -9,6 +9,7 @@
 import { spawnSync } from "node:child_process";
 import { openSync, truncateSync } from "node:fs";
 import type { DatabaseSync } from "node:sqlite";
+import { loadSqlite } from "./load-sqlite.ts";
 import { closeFile } from "./node-files.ts";
 
 /** SQLite's primary result code for "another connection has the lock". */
@@ -62,20 +63,6 @@ function connect(path: string, mayRepair = true): DatabaseSync | undefined {
     // The file has no content that matters, and nobody has its lock.
     truncateSync(path);
     return connect(path, false);
-  }
-}
-
-/** Loads SQLite without the warning that it is experimental in Node 22. */
-function loadSqlite(): typeof import("node:sqlite") {
-  const { emitWarning } = process;
-  process.emitWarning = () => undefined;
-  try {
-    const sqlite: typeof import("node:sqlite") | undefined = process.getBuiltinModule("node:sqlite");
-    if (sqlite === undefined)
-      throw new Error("this Node was built without node:sqlite, which Synod needs to lock its folders");
-    return sqlite;
-  } finally {
-    process.emitWarning = emitWarning;
   }
 }
 

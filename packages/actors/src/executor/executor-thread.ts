@@ -1,6 +1,7 @@
 /** The script of an executor's thread. It is the only thread of a node that runs the code of machines. */
 import { Executor, invocationKind, type Turn } from "@synod/executor/internal";
 import { messageOf } from "@synod/replica/internal";
+import { RowReader } from "@synod/rows/internal/sqlite";
 import { builtInMachines } from "@synod/workflows/internal";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers";
@@ -16,6 +17,8 @@ const heapShare = 1 / 4;
 const figuresMs = 1000;
 /** That time is also at least this many times as long as the last figures took. */
 const figuresFactor = 200;
+/** The file of rows is closed after this time without a turn. */
+const readerMs = 1000;
 
 const { modules, clock, port, progress, heapBytes }: ExecutorSettings = workerData;
 const tell = (message: ExecutorMessage): void => port.postMessage(message);
@@ -25,6 +28,22 @@ function runs(kind: number): void {
   progress[progressField.isRunning] = kind;
 }
 
+let reader: RowReader | undefined;
+
+function closeRows(): void {
+  reader?.close();
+  reader = undefined;
+}
+
+/** A file that was replaced takes its room for as long as it is open, and Windows does not even let it be replaced. */
+const closing = setTimeout(closeRows, readerMs);
+
+function openRows(place: string): RowReader {
+  if (reader?.place !== place) closeRows();
+  closing.refresh();
+  return (reader ??= new RowReader(place));
+}
+
 const nowMs = performance.now.bind(performance);
 const executor = new Executor(builtInMachines, await importDefinitions(modules), {
   wallClock: new NodeClock(clock).wallClock,
@@ -32,6 +51,7 @@ const executor = new Executor(builtInMachines, await importDefinitions(modules),
   nowMs,
   random: Math.random,
   heapBytes: heapBytes * heapShare,
+  openRows,
   enter(kind, first, second) {
     runs(kind);
     if (kind === invocationKind.none) return;
@@ -80,6 +100,8 @@ process.on("uncaughtException", reportStray).on("unhandledRejection", reportStra
 port.on("message", (turn: Turn) => {
   try {
     runs(invocationKind.none);
+    // After damage, a new file has the name of the old one.
+    if (turn.isFresh) closeRows();
     const result = executor.turn(turn);
     progress[progressField.invocation] = invocationKind.none;
     port.postMessage({ result } satisfies ExecutorMessage, [result.batch.buffer as ArrayBuffer]);

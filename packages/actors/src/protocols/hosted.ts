@@ -20,6 +20,7 @@ import type {
 } from "@synod/protocol";
 import type { Joiners, ProtocolOptions, Service } from "@synod/protocol/internal";
 import type { MachineError, StateMachine } from "@synod/replica/internal";
+import type { RowStore } from "@synod/rows/internal";
 import type { Log, SnapshotStore, StorageError } from "@synod/storage";
 import type { Codec } from "@synod/wire";
 import type { MemberFacts } from "../member-facts.ts";
@@ -43,6 +44,8 @@ export interface ActorContext {
   readonly comparing?: { readonly intervalMs: number; readonly trustedNode?: number | undefined } | undefined;
   /** Opens the store for the role's snapshots. Called at most once. */
   readonly openSnapshots: () => SnapshotStore;
+  /** Opens the store for the rows of machines, if the role has a folder. Called at most once. */
+  readonly openRows?: (() => RowStore) | undefined;
   /** A snapshot is due after values with this many bytes were applied. */
   readonly snapshotBytes: number;
   /** Signs messages of this node and verifies signatures of other nodes; present if the protocol uses signatures. */

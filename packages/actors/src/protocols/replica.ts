@@ -12,6 +12,7 @@ import {
 } from "@synod/protocol";
 import type { ReplicaTraits, SnapshotPart } from "@synod/protocol/internal";
 import { Replica } from "@synod/replica/internal";
+import { ReplicaRows } from "@synod/rows/internal";
 import type { ActorContext } from "./hosted.ts";
 
 /** @typeParam Message the messages of the protocol, including those that the replica sends */
@@ -22,6 +23,7 @@ export function replicationOf<Message, Entry>(
     node,
     clock,
     openSnapshots,
+    openRows,
     later,
     refused,
     damaged,
@@ -44,6 +46,8 @@ export function replicationOf<Message, Entry>(
 ) => Replication<Message | Request | Response | SnapshotPart, Entry> {
   return (front) => {
     const machine = newMachine();
+    const snapshots = openSnapshots();
+    if (openRows !== undefined && machine instanceof StoreWithMachines) machine.rows = new ReplicaRows(openRows());
     facts?.runs(machine, memberships?.latest.membership.members);
     const nowMs = (): number => clock() * tickMilliseconds;
     const replica = new Replica({ machine, node, nowMs, ...(unordered && { unordered }) });
@@ -101,7 +105,7 @@ export function replicationOf<Message, Entry>(
       newDispatcher,
       learner,
       replica,
-      snapshots: openSnapshots(),
+      snapshots,
       later,
       nowMs,
       refused,

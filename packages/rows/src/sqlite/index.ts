@@ -1,0 +1,1 @@
+export { SqliteRows } from "./sqlite-rows.ts";
