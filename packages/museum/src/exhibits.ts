@@ -10,6 +10,7 @@ import { commitExhibits } from "./protocols/commit.ts";
 import { derechoExhibits } from "./protocols/derecho.ts";
 import { electionExhibits } from "./roles/election.ts";
 import { executorExhibits } from "./roles/executors.ts";
+import { rowExhibits } from "./disks/rows.ts";
 import type { Exhibit } from "./exhibit.ts";
 import { fastQuorumExhibits } from "./protocols/fast-quorums.ts";
 import { fastValueExhibits } from "./protocols/fast-values.ts";
@@ -65,6 +66,7 @@ const all: readonly Exhibit[] = [
   ...farewellExhibits,
   ...administrationExhibits,
   ...executorExhibits,
+  ...rowExhibits,
   ...cheapExhibits,
   ...logExhibits,
   ...logRecoveryExhibits,

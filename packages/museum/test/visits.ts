@@ -56,6 +56,8 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^damaged-snapshot-.*$/, "replicas", "damage", "invariant"],
   [/^(answer-before-its-writes|two-executors-in-charge)$/, "executors"],
   [/^batch-after-a-gap$/, "executors", "once", "model"],
+  [/^slot-without-its-rows$/, "replicas"],
+  [/^log-shortened-before-rows$/, "damage"],
   [/^append-beyond-the-quota$/, "quota"],
   [/^migrated-twice$/, "versions"],
   [/^session-number-given-twice$/, "sessions"],

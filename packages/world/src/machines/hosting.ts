@@ -10,7 +10,7 @@ import { firstEntryOf, StoreWithMachines, timeEntryFor, type MachinesHost } from
 import { addressOf, nodeOf, roleOf, tickMilliseconds, type Address } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
 import { Replica, type MachineError } from "@synod/replica/internal";
-import { ReplicaRows } from "@synod/rows/internal";
+import { blocksOf, ReplicaRows, RowsDamaged } from "@synod/rows/internal";
 import type { KeyValueMachine } from "@synod/store/internal";
 import { DiskRows, rowsPath, type DiskRowsOptions } from "../nodes/disk-rows.ts";
 import type { Cast, Life, Setting } from "../protocol.ts";
@@ -52,7 +52,7 @@ export interface Hosting extends Partial<HostingParts>, Pick<SimulatedExecutorOp
 /** The probability that a client of machines reads from any node, as one does whose node no longer leads. */
 const followerChance = 0.3;
 /** Much smaller than on real nodes, so that short runs have batches of several parts. Each fits into the smallest queue of a leader. */
-const partSizes = [200, 1000, 1900];
+const partSizes = [400, 1000, 1900];
 const largePieceBytes = 100_000;
 /** After multiples of this slot, and after each new base, the rows of a replica are loaded. */
 const loadedSlots = 32;
@@ -209,7 +209,16 @@ class Nodes {
     if (ofRun.chance(memoryChance)) return 1;
     const speed = ofRun.pick(clockSpeeds);
     const randomness = ofRun.stream(address, number);
-    machine.rows = new ReplicaRows(rowStore({ files, after, isHarmed, randomness, reached }), {
+    const store = rowStore({ files, after, isHarmed, randomness, reached });
+    this.#copied(
+      nodeOf(address),
+      blocksOf(
+        store.inspect(() => store.view()),
+        [],
+        store.position,
+      ),
+    );
+    machine.rows = new ReplicaRows(store, {
       commitMs: speed * ofRun.pick([0, 20, 300]),
       commitBytes: ofRun.pick([3000, 30_000]),
       snapshotBytes: ofRun.pick([0, 0, 0, 2000]),
@@ -264,10 +273,20 @@ class Nodes {
     const { replica, machine } = this.#knownBy(node);
     if (replica === undefined || machine.data === undefined || machine.rows.isAhead) return;
     const { rows } = machine;
-    const { blocks, close } = rows.store instanceof DiskRows ? rows.store.inspect(() => rows.copy()) : rows.copy();
-    const filled = [...blocks].filter(({ length }) => length > 0);
-    close();
-    this.#hosting.executions.holds(node, replica.appliedSlot, filled);
+    const copy = rows.store instanceof DiskRows ? rows.store.inspect(() => rows.copy()) : rows.copy();
+    const blocks = this.#copied(node, copy.blocks);
+    copy.close();
+    if (blocks !== undefined) this.#hosting.executions.holds(node, replica.appliedSlot, blocks);
+  }
+
+  /** Reads a copy of rows, which must have the checksum that the log gives them. */
+  #copied(node: number, blocks: Iterable<Uint8Array>): readonly Uint8Array[] | undefined {
+    try {
+      return [...blocks].filter(({ length }) => length > 0);
+    } catch (failure) {
+      if (!(failure instanceof RowsDamaged)) throw failure;
+      return void this.#setting.report("replicas", `on node ${node}, ${failure.message}`);
+    }
   }
 
   #greet(from: number, to: number): void {

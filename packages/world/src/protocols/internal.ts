@@ -11,3 +11,4 @@ export * from "./fast/fast.ts";
 export * from "./generalized/generalized.ts";
 export type { MultiReplicationOptions, MultiRole } from "./multi/multi.ts";
 export { newHostedProtocol } from "../hosted-protocol.ts";
+export { DiskRows } from "../nodes/disk-rows.ts";
