@@ -1,9 +1,12 @@
 /** A peer of 80e01a96 ran `seatsV1` with timers, and had jobs and a backup. It was killed, and has no snapshot with any of these. */
-import { cpSync, renameSync, writeFileSync } from "node:fs";
+import { readBackup, writeNewCluster } from "@synod/node/internal";
+import * as Effect from "effect/Effect";
+import { cpSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { patiently, Peers } from "./peers.ts";
 import { run } from "./program.ts";
+import { runHere } from "./run-here.ts";
 
 const tests = join(import.meta.dirname, "../../../packages/cluster/test");
 const code = ["--machines", join(tests, "released-machines.ts")];
@@ -61,4 +64,30 @@ test("its backup and its folder are replayed with the code, and ask for it", asy
   expect(await run(["backup", "restore", ...backup, ...code, "--data", peers.dataOf(0)])).toMatchObject({ code: 0 });
   peers.start(0, [0], [...named, ...code]);
   await expectWhole(peers);
+});
+
+/** 5ad77a58 wrote a seat, a job and a run named "first", then `single-file`, then the same named "last", and was killed. */
+test.for(["folder", "recovery", "continuous backup", "single file"])("the %s of 5ad77a58 opens whole", async (way) => {
+  const peers = await Peers.of(1);
+  cpSync(join(tests, "released/peer-with-journals"), peers.folder, { recursive: true });
+  const data = peers.dataOf(0);
+  if (way === "folder" || way === "recovery") renameSync(join(peers.folder, "data"), data);
+  if (way === "recovery") expect(await runHere(["recover", "--data", data])).toMatchObject({ code: 0 });
+  if (way === "continuous backup") {
+    const backup = ["--backup", join(peers.folder, "backup")];
+    expect(await runHere(["backup", "verify", ...backup])).toMatchObject({ code: 0 });
+    expect(await runHere(["backup", "restore", ...backup, "--data", data])).toMatchObject({ code: 0 });
+  }
+  if (way === "single file") {
+    const file = readBackup(join(peers.folder, "single-file"));
+    const writing = Effect.flatMap(file, (backup) => writeNewCluster(backup, { peer: { data, tls: "plain" } }));
+    await Effect.runPromise(Effect.scoped(writing));
+  }
+  peers.start(0, [0], [...named, ...code]);
+  await using cluster = await peers.settled([0]).then(() => peers.connect([0]));
+  const names = way === "single file" ? ["first"] : ["first", "last"];
+  expect(await cluster.clientOf(seats).held()).toEqual(names);
+  expect(await cluster.queue("mails").counts()).toMatchObject({ waiting: names.length });
+  for (const id of names) expect(await cluster.workflow("approval").get(id)).toMatchObject({ id, input: id });
+  expect(JSON.parse(readFileSync(join(data, "node-1", "cluster.json"), "utf8"))).toMatchObject({ format: 6 });
 });

@@ -7,7 +7,9 @@
 import { RunCancelled, type Workflow } from "@synod/client";
 import { Effect, ManagedRuntime } from "effect";
 import { DurableDeferred } from "effect/workflow";
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, mkdtempSync, rmSync, watch } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -19,10 +21,22 @@ const soon = { timeout: 30_000 };
 const data = mkdtempSync(join(tmpdir(), "synod-released-"));
 let cluster: Cluster;
 
+/** Opens the folder in another process, and kills that when it first changes such a file. */
+async function killAt(file: RegExp): Promise<void> {
+  const program = ["--conditions=@synod/source", join(import.meta.dirname, "opens-released.ts"), data];
+  const child = spawn(process.execPath, program, { stdio: "inherit", timeout: soon.timeout });
+  const watcher = watch(data, { recursive: true }, (_, name) => file.test(name ?? "") && child.kill("SIGKILL"));
+  const [, signal] = await once(child, "close");
+  watcher.close();
+  expect(signal).toBe("SIGKILL");
+}
+
 beforeAll(async () => {
   cpSync(join(import.meta.dirname, "released/format-5-with-runs"), data, { recursive: true });
+  // The steps of the conversion to rows.
+  for (const file of [/cluster\.json/, /\.db\.new$/, /\.db-wal$/, /\.snapshot$/]) await killAt(file);
   cluster = await Cluster.start({ data, nodes: 1, placement: "node", machines: [files] });
-});
+}, 4 * soon.timeout);
 
 afterAll(async () => {
   await cluster.close();

@@ -5,7 +5,7 @@ import * as Effect from "effect/Effect";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Peer, writeNewCluster, type NewClusterOptions } from "../src/internal.ts";
 import { askAll, listenForPeers } from "../src/peers/questions.ts";
-import { Replayer } from "../src/replay/replayer.ts";
+import { loadReplayed, Replayer } from "../src/replay/replayer.ts";
 import { newFolder } from "./folders.ts";
 import { soon } from "./patience.ts";
 
@@ -13,7 +13,7 @@ const cluster = "6f1c1d4e-0b1a-8c8e-9a53-0a4f1e0f7b11";
 const anyPort = { host: "127.0.0.1", port: 0 };
 const settings = { protocol: "multi", tls: "plain", observe: anyPort, clients: { tokens: [] } } as const;
 
-const { replica } = await Replayer.load({});
+const { replica } = new Replayer((await loadReplayed({}))());
 const backup = {
   about: { cluster, machine: replica.machine.name, slot: 0 },
   restoredSlot: 1000,

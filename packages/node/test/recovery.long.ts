@@ -13,11 +13,12 @@ import { PeerKeys } from "../src/peers/peer-keys.ts";
 import { nodeAt } from "../src/data-folder/former-nodes.ts";
 import { readGeneration } from "../src/network/generation.ts";
 import { newFolder } from "./folders.ts";
+import { runInTest } from "./run-in-test.ts";
 import { changed, patient, soon } from "./patience.ts";
 import { newThreeNodes, startAll } from "./three-nodes.ts";
 
 async function recover(target: Target, from: readonly string[] = [], mayReplaceRunning = false) {
-  const { backup, former, findings } = await Effect.runPromise(planRecovery(target, { from }));
+  const { backup, former, findings } = await runInTest(planRecovery(target, { from }));
   await Effect.runPromise(writeNewCluster(backup, target, { former, mayReplaceRunning }));
   return findings;
 }
@@ -83,7 +84,7 @@ test("a rehearsal at the address of a dead node gives way to the working cluster
   await expect.poll(async () => (await readinessOf(nodes[2] as Node)).status, soon).toBe(200);
   await nodes[2]?.close();
   const third = world.configs[2] as NodeConfig;
-  const { backup } = await Effect.runPromise(planRecovery({ nodes: [third] }));
+  const { backup } = await runInTest(planRecovery({ nodes: [third] }));
   await cluster.client().put("orders", "2", patient);
   const caller = { cluster: third.cluster, tls: undefined };
   await expect.poll(() => nodeAt(world.endpoints[0] ?? "", caller), soon).toMatchObject({ majority: "working" });

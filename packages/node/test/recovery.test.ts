@@ -1,17 +1,16 @@
 /** Recovers from logs that are written by hand, so that the expected state follows from the rules of Paxos. */
 import { encodeSectionCommand, revisionTimes, writeTime } from "@synod/node-state/internal";
 import { addressOf, encodeMembership, leaderAccess, majority, membershipOf, unchanged } from "@synod/protocol/internal";
-import { layout, type Entry } from "@synod/protocol/multi";
+import type { Entry } from "@synod/protocol/multi";
 import { encodeCheck, encodeDue } from "@synod/replica/internal";
-import { FileLog, FileSnapshots, lockFolder, nodeFiles } from "@synod/storage";
+import { FileSnapshots, lockFolder, nodeFiles } from "@synod/storage";
 import { encodePut } from "@synod/store";
 import { endpointOfNode, freePorts, NetworkTransport, showPlace } from "@synod/transports/internal/network";
-import { ByteWriter, newCodec } from "@synod/wire";
 import * as Effect from "effect/Effect";
 import fs, { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { makeNodeFolder, planRecovery, writeNewCluster, type NodeConfig } from "../src/internal.ts";
+import { planRecovery, writeNewCluster, type NodeConfig } from "../src/internal.ts";
 import { readGeneration, writeGeneration } from "../src/network/generation.ts";
 import { revokedFile, writeRevokedFile } from "../src/network/revoked-file.ts";
 import { isLater } from "../src/peers/generations.ts";
@@ -21,13 +20,11 @@ import { lineageOf } from "../src/data-folder/peer-state.ts";
 import { listenForPeers } from "../src/peers/questions.ts";
 import { beginSwap, commitSwap, finishInterruptedSwap } from "../src/data-folder/folder-swap.ts";
 import { clusterOfTarget, keysOf } from "../src/recovery/target.ts";
-import { Replayer } from "../src/replay/replayer.ts";
+import { loadReplayed, Replayer } from "../src/replay/replayer.ts";
 import { failFiles } from "./failing-files.ts";
 import { newFolder } from "./folders.ts";
-
-const cluster = "6f1c1d4e-0b1a-8c8e-9a53-0a4f1e0f7b11";
-// Nothing can listen at port 0.
-const place = { host: "127.0.0.1", port: 0 };
+import { runInTest } from "./run-in-test.ts";
+import { cluster, configuredNodeWith, logOf, nodeWith, place } from "./written-nodes.ts";
 
 const put = (key: string) => encodeDue(addressOf("learner", 1), [(command) => encodePut(command, key, "")]);
 const accept = (slot: number, ballot: number, key: string, commitPoint = 0): Entry => ({
@@ -35,39 +32,7 @@ const accept = (slot: number, ballot: number, key: string, commitPoint = 0): Ent
   value: put(key),
 });
 
-/** A node whose acceptor has logged these segments. */
-function nodeWith(node: number, ...segments: readonly (readonly Entry[])[]): Promise<NodeConfig> {
-  return configuredNodeWith({ node }, ...segments);
-}
-
-async function configuredNodeWith(
-  settings: Partial<NodeConfig>,
-  ...segments: readonly (readonly Entry[])[]
-): Promise<NodeConfig> {
-  const config: NodeConfig = {
-    ...{ cluster, node: 1, data: join(newFolder(), "data"), joining: false, protocol: "multi", tls: "plain" },
-    ...{ nodes: { 1: place, 2: place, 3: place }, listen: place, advertise: place, observe: place },
-    clients: { tokens: [] },
-    ...settings,
-  };
-  await Effect.runPromise(makeNodeFolder(config));
-  const log = new FileLog(logOf(config), `${config.cluster} node ${config.node} acceptor`);
-  log.recover(() => undefined);
-  for (const [index, entries] of segments.entries()) {
-    if (index > 0) log.rotate([]);
-    for (const entry of entries) {
-      const writer = new ByteWriter();
-      newCodec(layout).encode(writer, entry);
-      log.append(writer.view(), 0);
-    }
-  }
-  log.sync((failure) => expect(failure).toBeUndefined());
-  log.close();
-  return config;
-}
-
-const logOf = ({ data, node }: NodeConfig): string => join(data, `node-${node}`, "acceptor", "log");
-const plan = (...nodes: [NodeConfig, ...NodeConfig[]]) => Effect.runPromise(planRecovery({ nodes }));
+const plan = (...nodes: [NodeConfig, ...NodeConfig[]]) => runInTest(planRecovery({ nodes }));
 
 async function unconfirmedKeys(...nodes: [NodeConfig, ...NodeConfig[]]) {
   return (await plan(...nodes)).findings.unconfirmed?.map(({ key }) => key);
@@ -183,7 +148,7 @@ test("survivors that have heard of a later recovery lack its writes", async () =
 test("the logs of two clusters are not mixed", async () => {
   const own = await nodeWith(1, [accept(1, 1, "a")]);
   const other = await configuredNodeWith({ node: 2, cluster: cluster.replace("6", "7") }, [accept(2, 1, "b")]);
-  const recovering = Effect.runPromise(planRecovery({ nodes: [own] }, { from: [own.data, other.data] }));
+  const recovering = runInTest(planRecovery({ nodes: [own] }, { from: [own.data, other.data] }));
   await expect(recovering).rejects.toThrow(`${other.data} belongs to another cluster than ${own.data}`);
 });
 
@@ -195,7 +160,7 @@ test("keys stay revoked that only a survivor or only the replaced folder knows",
     writeRevokedFile(data, [key]);
     return key;
   });
-  const { backup, target } = await Effect.runPromise(planRecovery({ nodes: [replaced] }, { from: [survivor.data] }));
+  const { backup, target } = await runInTest(planRecovery({ nodes: [replaced] }, { from: [survivor.data] }));
   await Effect.runPromise(writeNewCluster(backup, target));
   expect(JSON.parse(readFileSync(join(replaced.data, revokedFile), "utf8"))).toEqual(keys);
 });
@@ -252,7 +217,7 @@ test("survivors from before an earlier recovery lack the writes since then", asy
   const latestGeneration = backup.restoredSlot + 1;
   const { folders, generation } = await Effect.runPromise(writeNewCluster(backup, target, { latestGeneration }));
   expect(generation).toBeGreaterThan(latestGeneration);
-  const again = await Effect.runPromise(planRecovery(target, { from: folders.flatMap(({ kept }) => kept ?? []) }));
+  const again = await runInTest(planRecovery(target, { from: folders.flatMap(({ kept }) => kept ?? []) }));
   expect(again.findings).toMatchObject({ isComplete: false, isOutdated: true });
   const next = await plan(...nodes);
   expect(next.findings).toMatchObject({ isComplete: false, isOutdated: false, lostNodes: [1, 2] });
@@ -262,7 +227,7 @@ test("survivors from before an earlier recovery lack the writes since then", asy
 test("the state begins with the newest snapshot of any survivor", async () => {
   const survivor = async (node: number, slot: number) => {
     const config = await nodeWith(node, [{ kind: "Trim", slot, memberships: unchanged }]);
-    const { replica } = await Replayer.load({});
+    const { replica } = new Replayer((await loadReplayed({}))());
     for (let next = 1; next <= slot; next++) replica.apply(next, put("a"), () => undefined);
     const snapshots = new FileSnapshots(join(config.data, `node-${node}`, "learner", "snapshots"), nodeFiles());
     const file = snapshots.begin(slot);
@@ -362,7 +327,7 @@ test("survivors are not recovered into the folder of a peer of another cluster",
   const target = { peer: { data: newFolder(), tls: "plain" } } as const;
   const other = cluster.replace("6", "7");
   await Effect.runPromise(writeNewCluster({ ...backup, about: { ...backup.about, cluster: other } }, target));
-  const recovering = Effect.runPromise(planRecovery(target, { from: [survivor.data] }));
+  const recovering = runInTest(planRecovery(target, { from: [survivor.data] }));
   await expect(recovering).rejects.toThrow(`${target.peer.data} to ${other}; empty the data folders`);
 });
 
@@ -388,7 +353,7 @@ test("a recovered cluster still knows which nodes were removed, so a second reco
   const { backup } = await plan(...nodes);
   await Effect.runPromise(writeNewCluster(backup, { nodes, highest: 4 }));
   const removed = { ...nodes[0], node: 4, data: join(newFolder(), "data") };
-  const { target } = await Effect.runPromise(planRecovery({ nodes: [...nodes, removed] }, { dropsRemoved: true }));
+  const { target } = await runInTest(planRecovery({ nodes: [...nodes, removed] }, { dropsRemoved: true }));
   expect(target).toMatchObject({ nodes, highest: 4 });
 });
 
@@ -474,7 +439,7 @@ test("a segment that stays unreadable counts as lost in a copy without it", asyn
   await expect(plan(node)).rejects.toThrow("name a copy of the folder");
   const data = join(newFolder(), "copy");
   cpSync(node.data, data, { recursive: true, filter: (path) => !path.endsWith("02.log") });
-  const { findings } = await Effect.runPromise(planRecovery({ nodes: [node] }, { from: [data] }));
+  const { findings } = await runInTest(planRecovery({ nodes: [node] }, { from: [data] }));
   expect(findings).toMatchObject({ isComplete: false, gaps: [[2, 2]] });
 });
 

@@ -8,4 +8,4 @@ export { isSamePosition, noRows, RowsDamaged } from "./row-store.ts";
 export type { Position, Row, RowImport, RowSource, RowStore, RowView } from "./row-store.ts";
 export { rowParts, RowsReader, splitRows, type RowsStart, type SplitRows } from "./snapshot-rows.ts";
 export { newSortedMap, type SortedMap } from "./sorted-map.ts";
-export { requireRows, withChangedRest } from "./snapshot-rows.ts";
+export { requireRows, rowsStartBytes, withChangedRest } from "./snapshot-rows.ts";

@@ -14,6 +14,9 @@ const mark = 0xffff_fffc;
 /** A block of a snapshot ends soon after 256 KiB, and the largest row has a few MiB. */
 const maxBlockBytes = 16 * 1024 * 1024;
 
+/** The bytes that give a `RowsStart`. */
+export const rowsStartBytes = positionBytes + 8;
+
 export interface RowsStart {
   readonly position: Position;
   /** Whether the snapshot has all rows. That is also true if there are none. */
@@ -70,9 +73,9 @@ export class RowsReader {
     if (this.#numberAt(0) !== mark) {
       this.start = { position: noRows, hasRows: true };
       this.isDone = true;
-    } else if (this.#held.length >= positionBytes + 8) {
+    } else if (this.#held.length >= rowsStartBytes) {
       const hasRows = this.#numberAt(positionBytes + 4) === 1;
-      this.start = { position: positionOf(this.#cut(positionBytes + 8).subarray(4)), hasRows };
+      this.start = { position: positionOf(this.#cut(rowsStartBytes).subarray(4)), hasRows };
       this.isDone = !hasRows;
     }
   }

@@ -23,22 +23,26 @@ export function wasForced(peer: PeerConfig): Effect.Effect<boolean, ProgramError
   );
 }
 
-export const forceOnce = Effect.fnUntraced(function* (peer: PeerConfig, tell: (notice: string) => void) {
-  const used = markerOf(peer);
-  if (yield* onDisk(() => isThere(used)))
-    return tell(
-      "--force-new-cluster is ignored, because the last start had it too; to use it again, start once without it",
-    );
-  const names = yield* onDisk(() => nodeFiles().list(peer.data));
-  if (names.some((name) => /^(node-\d+|former|recovery\.ready)$/.test(name))) {
-    const { findings, backup, target, former } = yield* planRecovery({ peer });
-    for (const line of showFindings(findings)) tell(line);
-    const made = yield* writeNewCluster(backup, target, { former, mayReplaceRunning: true });
-    for (const line of showKept(made)) tell(line);
-    tell("this member is now the only one; add the others with `etcdctl member add`");
-  } else tell("--force-new-cluster is ignored, because this member has no data");
-  yield* onDisk(() => (nodeFiles().createFolder(peer.data), writeWholeFile(used, "")));
-}, Effect.mapError(asFailureOfFlag));
+export const forceOnce = Effect.fnUntraced(
+  function* (peer: PeerConfig, tell: (notice: string) => void) {
+    const used = markerOf(peer);
+    if (yield* onDisk(() => isThere(used)))
+      return tell(
+        "--force-new-cluster is ignored, because the last start had it too; to use it again, start once without it",
+      );
+    const names = yield* onDisk(() => nodeFiles().list(peer.data));
+    if (names.some((name) => /^(node-\d+|former|recovery\.ready)$/.test(name))) {
+      const { findings, backup, target, former } = yield* planRecovery({ peer });
+      for (const line of showFindings(findings)) tell(line);
+      const made = yield* writeNewCluster(backup, target, { former, mayReplaceRunning: true });
+      for (const line of showKept(made)) tell(line);
+      tell("this member is now the only one; add the others with `etcdctl member add`");
+    } else tell("--force-new-cluster is ignored, because this member has no data");
+    yield* onDisk(() => (nodeFiles().createFolder(peer.data), writeWholeFile(used, "")));
+  },
+  Effect.scoped,
+  Effect.mapError(asFailureOfFlag),
+);
 
 /** Only for a peer that has started. After a refused start, the next restart with the old manifest would lose writes. */
 export function allowForcingAgain(peer: PeerConfig): Effect.Effect<void, ProgramError> {

@@ -38,7 +38,7 @@ const verifyCommand = Command.make(
       verify(await openArchive(backup, Option.getOrUndefined(source)), { ...code, ...work }),
     );
     const { files, point, compared, problems } = verified;
-    const lines = [`read ${files} files, and restored the state of ${showPoint(point)} into memory`];
+    const lines = [`read ${files} files, and restored the state of ${showPoint(point)}`];
     if (compared !== undefined) {
       const nodes = `node ${compared.nodes.toSorted((one, other) => one - other).join(", node ")}`;
       lines.push(
@@ -50,7 +50,7 @@ const verifyCommand = Command.make(
   }),
 ).pipe(
   Command.withDescription(
-    "Check all files, restore the backup into memory, and compare its digest with the one that the cluster recorded",
+    "Check all files, restore the backup without keeping it, and compare its digest with the one that the cluster recorded",
   ),
   Command.withShortDescription("checks that the backup can be restored"),
 );

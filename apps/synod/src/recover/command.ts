@@ -2,6 +2,7 @@
 import { planRecovery, writeNewCluster } from "@synod/node/internal";
 import * as Effect from "effect/Effect";
 import * as Option from "effect/Option";
+import * as Scope from "effect/Scope";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { json } from "@synod/cli/command-line";
@@ -47,8 +48,10 @@ export const recoverCommand = Command.make(
     yield* warnOfOtherOwners(named);
     // Without --from, the folders have the data already.
     if (flags.from.length > 0 && !flags.isDryRun) yield* markBegun(named);
+    const scope = yield* Effect.scope;
+    const options = { from: flags.from, dropsRemoved: Option.isSome(flags.dir), isDryRun: flags.isDryRun };
     const { findings, backup, target, former, latestGeneration } = yield* showing((onProgress) =>
-      planRecovery(named, { from: flags.from, dropsRemoved: Option.isSome(flags.dir), onProgress }),
+      Scope.provide(planRecovery(named, { ...options, onProgress }), scope),
     );
     yield* tell([...showFindings(findings), ...showPlan(target)]);
     const made = flags.isDryRun

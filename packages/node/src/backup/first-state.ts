@@ -11,7 +11,7 @@ import { withMemberships } from "@synod/driver/internal";
 import { withoutMachines, withoutSessions } from "@synod/node-state/internal";
 import { unchanged, type NodeRole } from "@synod/protocol/internal";
 import { SnapshotMismatch } from "@synod/replica/internal";
-import { withChangedRest } from "@synod/rows/internal";
+import { RowsDamaged, withChangedRest } from "@synod/rows/internal";
 import { FileLog, FileSnapshots, nodeFiles, SnapshotFile, StorageError } from "@synod/storage/internal";
 import { ByteWriter, DecodeError, newCodec } from "@synod/wire";
 import { builtInMachines } from "@synod/workflows/internal";
@@ -71,7 +71,8 @@ export const writeFirstState = Effect.fnUntraced(function* (
   }).pipe(
     Effect.catch((cause) => {
       if (cause instanceof ConfigurationError || cause instanceof StorageError) return Effect.fail(cause);
-      if (cause instanceof SnapshotMismatch || cause instanceof DecodeError) return refuse(cause.message);
+      if (cause instanceof SnapshotMismatch || cause instanceof DecodeError || cause instanceof RowsDamaged)
+        return refuse(cause.message);
       return Effect.die(cause);
     }),
   );

@@ -9,11 +9,12 @@ import { errorMessage } from "@synod/storage/internal";
 import { encodeHistory, readHistory, StoreError } from "@synod/store/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import * as Effect from "effect/Effect";
-import type * as Scope from "effect/Scope";
+import * as Scope from "effect/Scope";
 import { resolve } from "node:path";
 import { restoredSlotOf, type Backup } from "../backup/backup-file.ts";
 import type { NodeError } from "../node.ts";
-import { Replayer } from "../replay/replayer.ts";
+import { loadReplayed, type Replayer } from "../replay/replayer.ts";
+import { systemTemporary } from "../replay/temporary-folder.ts";
 import { readNodeFoldersIn } from "../data-folder/node-folders.ts";
 import { replay, type Replayed } from "./replay.ts";
 import { findSurvivors, readSurvivor } from "./survivors.ts";
@@ -24,6 +25,8 @@ export interface RecoveryOptions {
   readonly from?: readonly string[];
   /** Whether to leave out the nodes of the target that had been removed from the cluster. */
   readonly dropsRemoved?: boolean;
+  /** Whether nothing will be written. The temporary file with the rows is then not in a data folder. */
+  readonly isDryRun?: boolean;
   readonly onProgress?: (text: string) => void;
 }
 
@@ -60,10 +63,15 @@ export interface Recovery {
 
 const diskRemedy = "try again; if a file stays unreadable, name a copy of the folder without it with --from";
 
-export function planRecovery(target: Target, options: RecoveryOptions = {}): Effect.Effect<Recovery, NodeError> {
+/** The state of the backup can be read until the scope closes. */
+export function planRecovery(
+  target: Target,
+  options: RecoveryOptions = {},
+): Effect.Effect<Recovery, NodeError, Scope.Scope> {
   const warnings: string[] = [];
+  const examined = Effect.flatMap(Effect.scope, (scope) => examine(target, options, warnings, scope));
   // Damaged files are often the reason why nothing can be recovered.
-  return Effect.mapError(examine(target, options, warnings), (failure) => {
+  return Effect.mapError(examined, (failure) => {
     const parts = [...warnings, failure.message, ...(isDiskError(failure) ? [diskRemedy] : [])];
     return parts.length === 1 ? failure : refuse(parts.join("; "));
   });
@@ -71,8 +79,9 @@ export function planRecovery(target: Target, options: RecoveryOptions = {}): Eff
 
 const examine = Effect.fnUntraced(function* (
   target: Target,
-  { from = [], dropsRemoved = false, onProgress = () => undefined }: RecoveryOptions,
+  { from = [], dropsRemoved = false, isDryRun = false, onProgress = () => undefined }: RecoveryOptions,
   warnings: string[],
+  ofCaller: Scope.Scope,
 ): Effect.fn.Return<Recovery, NodeError, Scope.Scope> {
   const warn = (warning: string): void => void warnings.push(warning);
   const named = from.map((folder) => resolve(folder));
@@ -109,11 +118,16 @@ const examine = Effect.fnUntraced(function* (
   );
   const { replayer, memberships, ...losses } = yield* Effect.tryPromise({
     async try(signal) {
-      const replayer = await Replayer.load({ machine: own ?? storeModuleOf(plan, cluster), machines });
-      return { replayer, ...(await replay(survivors, { plan, replayer, signal, warn, onProgress })) };
+      const newMachine = await loadReplayed({ machine: own ?? storeModuleOf(plan, cluster), machines });
+      const temporary = (isDryRun ? undefined : foldersOf(target)[0]) ?? systemTemporary();
+      return replay(survivors, { plan, newMachine, temporary, signal, warn, onProgress });
     },
     catch: (cause) => new ConfigurationError({ message: `${path}: ${errorMessage(cause)}`, cause }),
   });
+  yield* Scope.addFinalizer(
+    ofCaller,
+    Effect.sync(() => replayer.close()),
+  );
   const { membership } = memberships.latest;
   const voters = survivors.filter(({ hasRun }) => hasRun);
   const whole = voters.filter(({ isDamaged }) => !isDamaged).map(({ node }) => node);
@@ -139,7 +153,7 @@ const examine = Effect.fnUntraced(function* (
     backup: {
       about: { cluster, machine: name, slot, ...(version !== undefined && { version }) },
       restoredSlot: restoredSlotOf(slot, Date.now()),
-      state: () => replica.snapshot(),
+      state: () => replayer.state(),
     },
     target: {
       ...(dropsRemoved ? withoutRemoved(target, membership) : target),

@@ -2,15 +2,19 @@
 import type { Plan } from "@synod/actors/internal";
 import { noOp, survivingValue, type Memberships } from "@synod/protocol/internal";
 import { firstMemberships, type Configuration } from "@synod/protocol/internal/multi";
+import type { StateMachine } from "@synod/replica/internal";
+import { RowsDamaged, splitRows } from "@synod/rows/internal";
 import { nodeFiles, SnapshotFile, snapshotSlot, StorageError } from "@synod/storage/internal";
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers/promises";
 import { partsOf } from "../backup/backups.ts";
 import { lastRecorded, type LoggedValue } from "../replay/recorded-digests.ts";
-import type { Replayer } from "../replay/replayer.ts";
+import { Replayer } from "../replay/replayer.ts";
 import { isUnreadable, type Survivor } from "./survivors.ts";
 
 export interface Replayed {
+  /** The caller closes it. */
+  readonly replayer: Replayer;
   readonly memberships: Memberships;
   /** Up to here, the survivors have every slot, and know that it was chosen. */
   readonly confirmed: { readonly slot: number; readonly revision: number | undefined };
@@ -22,7 +26,9 @@ export interface Replayed {
 
 export interface Replaying {
   readonly plan: Plan;
-  readonly replayer: Replayer;
+  readonly newMachine: () => StateMachine;
+  /** The folder for a temporary file with the rows. */
+  readonly temporary: string;
   readonly signal: AbortSignal;
   readonly warn: (warning: string) => void;
   readonly onProgress: (text: string) => void;
@@ -33,10 +39,27 @@ const turnMs = 100;
 
 /** Rejects with an Error that says why there is no state. */
 export async function replay(survivors: readonly Survivor[], replaying: Replaying): Promise<Replayed> {
-  const { plan, replayer, signal, warn, onProgress } = replaying;
-  const { replica } = replayer;
+  const begun = restoreNewest(survivors, replaying);
+  try {
+    return await applyLogs(survivors, begun, replaying);
+  } catch (failure) {
+    begun.replayer.close();
+    throw failure;
+  }
+}
+
+interface Begun {
+  readonly replayer: Replayer;
+  /** The history of memberships. */
+  readonly history: Uint8Array;
+}
+
+async function applyLogs(survivors: readonly Survivor[], begun: Begun, replaying: Replaying): Promise<Replayed> {
+  const { plan, signal, warn, onProgress } = replaying;
+  const { replayer } = begun;
+  const { replica, rows } = replayer;
   const first = firstMemberships(plan.configuration as Configuration);
-  let memberships = first.from(restoreNewest(survivors, replaying)) ?? first;
+  let memberships = first.from(begun.history) ?? first;
   const logs = survivors.map(({ log }) => log);
   const start = replica.appliedSlot;
   const last = Math.max(...logs.map(({ log }) => log.highest));
@@ -49,6 +72,7 @@ export async function replay(survivors: readonly Survivor[], replaying: Replayin
   const gaps: [number, number][] = [];
   let confirmed: Replayed["confirmed"] | undefined;
   let notRunBeforeGap: number | undefined;
+  let cutOffAt: number | undefined;
   let pauseAt = 0;
   for (let slot = start + 1; slot <= last; slot++) {
     if (performance.now() >= pauseAt) {
@@ -71,10 +95,18 @@ export async function replay(survivors: readonly Survivor[], replaying: Replayin
     const value = found?.value ?? noOp;
     memberships = memberships.chosen(slot, value);
     replayer.apply(slot, value);
+    if (rows?.isCutOff === true) cutOffAt ??= slot;
   }
+  if (cutOffAt !== undefined)
+    warn(`writes of machines from slot ${cutOffAt} on may be lost: they build on writes that no survivor's log has`);
+  if (rows?.isAhead === true)
+    warn("the stored rows are newer than the log, so machines keep later writes than the store");
+  const data = replayer.store?.data;
+  if (data !== undefined && (confirmed !== undefined || rows?.isAhead === true || cutOffAt !== undefined))
+    rows?.correct(data);
   if (replayer.comparison?.difference !== undefined) warn(replayer.comparison.difference);
   confirmed ??= { slot: replica.appliedSlot, revision: replayer.revision };
-  return { memberships, confirmed, gaps, skippedRequests: notRun() - (notRunBeforeGap ?? notRun()) };
+  return { replayer, memberships, confirmed, gaps, skippedRequests: notRun() - (notRunBeforeGap ?? notRun()) };
 }
 
 function* newestFirst(survivors: readonly Survivor[], last: number, after: number): Generator<LoggedValue, undefined> {
@@ -86,35 +118,52 @@ function* newestFirst(survivors: readonly Survivor[], last: number, after: numbe
   return undefined;
 }
 
-/** Restores the newest snapshot that is not damaged. Returns its history of memberships. */
-function restoreNewest(survivors: readonly Survivor[], { replayer, warn, onProgress }: Replaying): Uint8Array {
-  const all = survivors.flatMap(({ snapshots: folder }) =>
+/** Restores the newest snapshot that is not damaged, and whose rows are not. */
+function restoreNewest(survivors: readonly Survivor[], { newMachine, temporary, warn, onProgress }: Replaying): Begun {
+  const all = survivors.flatMap(({ snapshots: folder, rows }) =>
     nodeFiles()
       .list(folder)
       .flatMap((name) => snapshotSlot(name) ?? [])
-      .map((slot) => ({ folder, slot })),
+      .map((slot) => ({ folder, rows, slot })),
   );
-  for (const { folder, slot } of all.toSorted((one, other) => other.slot - one.slot)) {
+  for (const { folder, rows, slot } of all.toSorted((one, other) => other.slot - one.slot)) {
     let file: SnapshotFile | undefined;
+    let replayer: Replayer | undefined;
     try {
       file = new SnapshotFile(folder, slot, nodeFiles());
-      return replayer.restore(withProgress(file, onProgress), slot);
+      const stored = splitRows(partsOf(file)).hasRows ? undefined : rows;
+      if (stored !== undefined) onProgress(`reading the rows in ${stored}`);
+      replayer = new Replayer(newMachine(), { temporary, stored });
+      return { replayer, history: replayer.restore(restOf(file, replayer, onProgress), slot) };
     } catch (failure) {
-      if (!(failure instanceof StorageError) || failure.reason === "version" || isUnreadable(failure)) throw failure;
-      warn(`a snapshot is left out: ${failure.message}`);
+      replayer?.close();
+      if (failure instanceof RowsDamaged)
+        warn(`the snapshot of slot ${slot} in ${folder} is left out, because of its rows: ${failure.message}`);
+      else if (isOfSnapshot(failure, folder)) warn(`a snapshot is left out: ${failure.message}`);
+      else throw failure;
     } finally {
       file?.close();
     }
   }
-  return new Uint8Array(0);
+  return { replayer: new Replayer(newMachine(), { temporary }), history: new Uint8Array(0) };
 }
 
-function* withProgress(file: SnapshotFile, onProgress: Replaying["onProgress"]): Generator<Uint8Array, undefined> {
+/** Whether it is damage of a snapshot, and not a failure of the temporary file, such as a full disk. */
+function isOfSnapshot(failure: unknown, folder: string): failure is StorageError {
+  if (!(failure instanceof StorageError) || !failure.where.startsWith(folder)) return false;
+  return failure.reason !== "version" && !isUnreadable(failure);
+}
+
+function* restOf(
+  file: SnapshotFile,
+  replayer: Replayer,
+  onProgress: Replaying["onProgress"],
+): Generator<Uint8Array, undefined> {
   let readBytes = 0;
   for (const part of partsOf(file)) {
     readBytes += part.length;
     onProgress(`reading the snapshot: ${Math.floor((100 * readBytes) / file.info.sizeBytes)} %`);
-    yield part;
+    yield replayer.takeRows(part);
   }
   return undefined;
 }

@@ -7,10 +7,10 @@ import { foldersOf, withoutRemoved, type Target } from "./target.ts";
 import type { Archive } from "../backup/continuous/archive.ts";
 import { BackupError } from "../backup/continuous/backup-error.ts";
 import { lastMembership } from "../backup/continuous/last-membership.ts";
-import { backupOf, replay, type Replayed, type ReplayOptions } from "../backup/continuous/replay.ts";
+import { dropParts, replay, type Replayed, type ReplayOptions } from "../backup/continuous/replay.ts";
 import { spansOf } from "../backup/continuous/spans.ts";
 
-export interface Restoring extends Omit<ReplayOptions, "catalog" | "temporary" | "recorded"> {
+export interface Restoring extends Omit<ReplayOptions, "catalog" | "temporary" | "recorded" | "write"> {
   /** The nodes to restore, and their cluster; undefined if only `output` is written. */
   readonly named: Target | undefined;
   readonly cluster: string | undefined;
@@ -46,10 +46,11 @@ export async function restoreState(archive: Archive, all: readonly Archive[], re
   const file = resolve(output ?? join((target && foldersOf(target)[0]) ?? "", `restored-state-${randomUUID()}`));
   const temporary = write && makeFolder(dirname(file), output === undefined);
   const unremoved = temporary === undefined || output !== undefined ? [] : await removeEarlierStates(temporary);
-  const replayed = await replay(archive, { ...restoring, catalog, temporary });
-  restoring.onProgress?.("writing the state");
-  await write?.(file, backupOf(replayed));
-  const { point, problems, warnings } = replayed;
+  const writeState = (parts: Iterable<Uint8Array>): Promise<unknown> => {
+    restoring.onProgress?.(write === undefined ? "checking the state" : "writing the state");
+    return write?.(file, parts) ?? dropParts(parts, signal);
+  };
+  const { point, problems, warnings } = await replay(archive, { ...restoring, catalog, temporary, write: writeState });
   const related = all.filter((each) => [archive.cluster, cluster].includes(each.cluster));
   const latestGeneration = Math.max(...related.map(({ generation }) => generation));
   const used = { latestGeneration, highestRevision: await highestRevisionOf(related) };

@@ -16,8 +16,9 @@ export interface Survivor extends NodeFolder {
   readonly isDamaged: boolean;
   /** False for a folder as `synod init` or a recovery wrote it. Its node may have run on a copy. */
   readonly hasRun: boolean;
-  /** The folder of its snapshots. */
+  /** The folders of its snapshots, and of its rows. */
   readonly snapshots: string;
+  readonly rows: string;
 }
 
 /**
@@ -106,6 +107,7 @@ export function readSurvivor(folder: NodeFolder, { layout }: Plan, warn: (warnin
     log,
     isDamaged: isDamaged || outdated !== undefined,
     snapshots: join(roleFolder(cluster, folder.node, "learner").folder, "snapshots"),
+    rows: roleFolder(cluster, folder.node, "learner").folder,
   };
 }
 

@@ -3,3 +3,4 @@ export type { RowsFailure } from "./database.ts";
 export { RowReader } from "./row-reader.ts";
 export { RowWriter, type WriterTask } from "./row-writer.ts";
 export { SqliteRows, type WriterLink } from "./sqlite-rows.ts";
+export { copyRowFiles } from "./row-files.ts";

@@ -6,7 +6,7 @@
  *     rows.damaged      the last file that was discarded
  */
 import { isThere, nodeFiles, renameSync } from "@synod/storage/internal";
-import { rmSync } from "node:fs";
+import { constants, copyFileSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
 const files = nodeFiles();
@@ -30,6 +30,14 @@ export function removeLeftovers(path: string): void {
   const kept = isThere(path) ? ["", "-wal", "-shm"].map((end) => basename(path) + end) : [];
   for (const name of files.list(folder))
     if (/^rows-\d+\.db/.test(name) && !kept.includes(name)) rmSync(join(folder, name), { force: true });
+}
+
+/** Copies the rows of a store that no process has open. Opening them in place would write to their folder. */
+export function copyRowFiles(from: string, to: string): void {
+  const name = basename(currentFile(from));
+  for (const each of [name, `${name}-wal`]) {
+    if (isThere(join(from, each))) copyFileSync(join(from, each), join(to, each), constants.COPYFILE_FICLONE);
+  }
 }
 
 export function removeFile(path: string): void {

@@ -1,15 +1,17 @@
-/** Rebuilds a state from a backup in memory: restores a snapshot, and applies the log after it. It only reads the backup. */
-import { recordsOf, SnapshotMismatch, type LogPoint, type Replica } from "@synod/replica/internal";
-import { errorCode, errorMessage } from "@synod/storage/internal";
+/** Rebuilds a state from a backup: restores a snapshot, and applies the log after it. It only reads the backup. */
+import { recordsOf, SnapshotMismatch, type LogPoint, type StateMachine } from "@synod/replica/internal";
+import { RowsDamaged } from "@synod/rows/internal";
+import { errorCode, errorMessage, StorageError } from "@synod/storage/internal";
 import { storeMachine, type KeyValueMachine } from "@synod/store/internal";
 import { DecodeError } from "@synod/wire";
 import { randomUUID } from "node:crypto";
 import { readSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { lastRecorded, type Comparison, type LoggedValue, type Recorded } from "../../replay/recorded-digests.ts";
-import { Replayer, ReplayHalted, type MachineCode } from "../../replay/replayer.ts";
+import { loadReplayed, Replayer, ReplayHalted, type MachineCode } from "../../replay/replayer.ts";
+import { systemTemporary } from "../../replay/temporary-folder.ts";
 import { encodeBackup, partBytes, type About } from "../backup-file.ts";
 import type { Archive, Catalog } from "./archive.ts";
 import { BackupError, BadFile } from "./backup-error.ts";
@@ -27,8 +29,10 @@ export interface ReplayOptions extends MachineCode {
   readonly goal?: Goal;
   /** The files to use; by default, all that the archive has now. */
   readonly catalog?: Catalog;
-  /** The folder for a temporary copy of the snapshot; by default, that of the system. */
+  /** The folder for temporary files; by default, that of the system. */
   readonly temporary?: string | undefined;
+  /** Gets the bytes of an ordinary backup file with the state. Without it, the rows of machines are left out. */
+  readonly write?: ((parts: Iterable<Uint8Array>) => Promise<unknown>) | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
   /** The digests to compare the state with; by default, the last ones before the goal. */
   readonly recorded?: Recorded | undefined;
@@ -38,7 +42,6 @@ export interface ReplayOptions extends MachineCode {
 export interface Replayed {
   readonly about: About;
   readonly point: LogPoint;
-  readonly replica: Replica;
   /** Undefined if another state machine runs in place of the store. */
   readonly store: KeyValueMachine | undefined;
   /** Damaged or missing files, each in a sentence. Other files had their contents. */
@@ -62,28 +65,45 @@ export async function replay(archive: Archive, options: ReplayOptions = {}): Pro
       problems.push(failure.message);
     });
     if (begun === undefined) continue;
-    const logs = catalog.logs.filter(
-      ({ last }) => last.slot > snapshot.slot && last.atMs <= atMs && last.revision < revision,
-    );
-    const recorded = options.recorded ?? (await lastRecorded(newestFirst(archive, logs, options)));
-    const { replayer, about } = begun;
-    const point = await new LogFiles(archive, catalog, options, begun, problems).applyUpToGoal(recorded);
-    const { replica, store, comparison } = replayer;
-    const warnings = [ambiguityOf(catalog, atMs), comparison?.difference].filter((each) => each !== undefined);
-    return {
-      about: { ...about, slot: point.slot },
-      point,
-      replica,
-      store: store?.store,
-      problems,
-      comparison,
-      warnings,
-    };
+    try {
+      return await replayFrom(begun, archive, { ...options, catalog }, problems);
+    } catch (cause) {
+      if (cause instanceof RowsDamaged)
+        throw new BackupError(`the rows cannot be restored: ${cause.message}`, { cause });
+      throw cause instanceof StorageError ? new BackupError(cause.message, { cause }) : cause;
+    } finally {
+      begun.replayer.close();
+    }
   }
   if (problems.length > 0) throw new BackupError(`${problems.join("; ")}; there is no earlier snapshot to begin with`);
   if (complete.length > 0) throw new BackupError("the backup begins later; synod backup list shows what it has");
   const unfinished = catalog.snapshots.map(({ folder }) => `: ${archive.show(manifestName(folder))} is missing`).at(-1);
   throw new BackupError(`${archive.show()} has no complete snapshot${unfinished ?? ""}`);
+}
+
+async function replayFrom(
+  begun: Begun,
+  archive: Archive,
+  options: ReplayOptions & { readonly catalog: Catalog },
+  problems: string[],
+): Promise<Replayed> {
+  const { catalog, goal: { atMs = Infinity, revision = Infinity } = {} } = options;
+  const { replayer, snapshot } = begun;
+  const logs = catalog.logs.filter(
+    ({ last }) => last.slot > snapshot.slot && last.atMs <= atMs && last.revision < revision,
+  );
+  const recorded = options.recorded ?? (await lastRecorded(newestFirst(archive, logs, options)));
+  const point = await new LogFiles(archive, catalog, options, begun, problems).applyUpToGoal(recorded);
+  const about = { ...begun.about, slot: point.slot };
+  await options.write?.(encodeBackup(about, replayer.state()));
+  const { store, comparison } = replayer;
+  const warnings = [ambiguityOf(catalog, atMs), comparison?.difference].filter((each) => each !== undefined);
+  return { about, point, store: store?.store, problems, comparison, warnings };
+}
+
+/** Reads a restored state, which checks its rows, and drops it. */
+export async function dropParts(parts: Iterable<Uint8Array>, signal: AbortSignal | undefined): Promise<void> {
+  for (const _ of parts) await setImmediate(undefined, { signal });
 }
 
 /** The slots of the files that can be read, file by file. */
@@ -104,13 +124,15 @@ interface Begun {
   readonly about: Omit<About, "slot">;
 }
 
-/** A replica reads its parts without waiting. They are collected in a file, because memory must hold the state. */
+/** A replica reads its parts without waiting. They are collected in a file, because memory must hold the state. The rows go to their own file. */
 async function restoreSnapshot(archive: Archive, snapshot: SnapshotEntry, options: ReplayOptions): Promise<Begun> {
-  const { temporary = tmpdir(), onProgress, signal } = options;
+  const { temporary = systemTemporary(), write, onProgress, signal } = options;
   const manifest = await readManifest(archive, snapshot);
-  const replayer = await replayerFor(manifest, options);
+  const machine = await machineFor(manifest, options);
   const path = join(temporary, `synod-${randomUUID()}.part`);
+  let replayer: Replayer | undefined;
   try {
+    replayer = new Replayer(machine, write && { temporary });
     const file = await open(path, "wx+", 0o600);
     try {
       // Without a name, the file cannot be left behind.
@@ -119,7 +141,7 @@ async function restoreSnapshot(archive: Archive, snapshot: SnapshotEntry, option
       for await (const [, part] of archive.readEach(partsOf(snapshot, manifest))) {
         signal?.throwIfAborted();
         if (part instanceof BadFile) throw part;
-        await file.writeFile(part.body);
+        await file.writeFile(replayer.takeRows(part.body));
         onProgress?.(`reading the snapshot: ${++count} of ${manifest.parts} parts`);
       }
       onProgress?.("loading the snapshot");
@@ -128,9 +150,10 @@ async function restoreSnapshot(archive: Archive, snapshot: SnapshotEntry, option
       await file.close();
     }
   } catch (cause) {
-    if (cause instanceof DecodeError || cause instanceof SnapshotMismatch)
+    replayer?.close();
+    if (cause instanceof DecodeError || cause instanceof SnapshotMismatch || cause instanceof RowsDamaged)
       throw new BadFile(`${archive.show(snapshot.folder)} cannot be restored: ${cause.message}`, { cause });
-    if (errorCode(cause) === undefined || signal?.aborted === true) throw cause;
+    if ((errorCode(cause) === undefined && !(cause instanceof StorageError)) || signal?.aborted === true) throw cause;
     throw new BackupError(`${temporary} cannot hold a copy of the snapshot: ${errorMessage(cause)}`, { cause });
   }
   const { parts: _, ...about } = manifest;
@@ -138,16 +161,17 @@ async function restoreSnapshot(archive: Archive, snapshot: SnapshotEntry, option
 }
 
 /** Rejects with a BackupError if the code cannot be loaded, or is not that of the backup. */
-async function replayerFor(manifest: Manifest, code: MachineCode): Promise<Replayer> {
-  const replayer = await Replayer.load(code).catch((cause: unknown) => {
-    throw new BackupError(`the code of a machine cannot be loaded: ${errorMessage(cause)}`, { cause });
-  });
-  const { machine } = replayer.replica;
+async function machineFor(manifest: Manifest, code: MachineCode): Promise<StateMachine> {
+  const machine = await loadReplayed(code)
+    .then((make) => make())
+    .catch((cause: unknown) => {
+      throw new BackupError(`the code of a machine cannot be loaded: ${errorMessage(cause)}`, { cause });
+    });
   const named = (name: string, version: unknown): string =>
     version === undefined ? name : `${name} version ${version}`;
   const found = named(manifest.machine, manifest.version);
   const given = named(machine.name, Object(machine).version);
-  if (found === given) return replayer;
+  if (found === given) return machine;
   const remedy = manifest.machine === storeMachine ? "leave out" : "name its code with";
   throw new BackupError(`the backup contains ${found}, not ${given}; ${remedy} --machine-module and --machine-factory`);
 }
@@ -240,6 +264,8 @@ class LogFiles {
       // Slots may have the same time, and a restore as of this point must not include this one.
       const before = { ...this.#point, atMs: Math.min(this.#atMs, atMs - 1) };
       unlessHalted(() => this.#replayer.apply(slot, value), before);
+      if (this.#replayer.rows?.isCutOff === true)
+        throw new BackupError(`the rows of slot ${slot} do not continue the earlier ones`, { lastGood: before });
       if (atMs <= this.#nowMs) this.#atMs = Math.max(this.#atMs, atMs);
       if (this.#point.revision >= revision) return true;
     }
@@ -290,15 +316,4 @@ export async function explainGap(archive: Archive, after: number, next: LogEntry
   const previous = read instanceof BadFile ? undefined : read.previous;
   const file = previous === undefined ? `the file before ${archive.show(next.name)}` : archive.show(previous);
   return `${file} is missing, so the backup lacks ${slots}`;
-}
-
-/** The bytes of an ordinary backup file with a replayed state. */
-export function backupOf({ about, replica }: Replayed): Iterable<Uint8Array> {
-  function* parts(): Generator<Uint8Array, undefined> {
-    for (const part of replica.snapshot(true)) {
-      for (let at = 0; at < part.length; at += partBytes) yield part.subarray(at, at + partBytes);
-    }
-    return undefined;
-  }
-  return encodeBackup(about, parts());
 }

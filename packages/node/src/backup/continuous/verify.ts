@@ -1,9 +1,11 @@
-/** Checks all files of a backup, restores it into memory, and compares the state with a digest that the replicas put into the log. */
+/** Checks all files of a backup, restores it without keeping the state, and compares the state with a digest that the replicas put into the log. */
 import type { LogPoint } from "@synod/replica/internal";
+import { RowsReader, rowsStartBytes } from "@synod/rows/internal";
 import { lastRecorded } from "../../replay/recorded-digests.ts";
 import type { Archive, Catalog } from "./archive.ts";
 import { BackupError, BadFile } from "./backup-error.ts";
-import { explainGap, newestFirst, replay, type ReplayOptions } from "./replay.ts";
+import { partName } from "./names.ts";
+import { dropParts, explainGap, newestFirst, replay, type ReplayOptions } from "./replay.ts";
 import { partsOf, readManifest } from "./snapshots.ts";
 
 export interface Verified {
@@ -16,7 +18,7 @@ export interface Verified {
   readonly problems: readonly string[];
 }
 
-type VerifyOptions = Omit<ReplayOptions, "goal" | "catalog" | "recorded">;
+type VerifyOptions = Omit<ReplayOptions, "goal" | "catalog" | "recorded" | "write">;
 
 const noDigest =
   "the backup has no digest of this state yet; the cluster records one every 10 seconds, or less often for a large state, so try again; if the cluster is gone, the backup can be restored without a digest";
@@ -29,14 +31,13 @@ export async function verify(archive: Archive, options: VerifyOptions = {}): Pro
   const earlier = catalog.snapshots.filter(({ slot, isComplete }) => isComplete && slot < (recorded?.changedAt ?? 0));
   const isReachable = (slot: number): boolean => slot + 1 >= (catalog.logs.at(-1)?.since ?? 0);
   const snapshots = earlier.some(({ slot }) => isReachable(slot)) ? earlier : catalog.snapshots;
-  const replayed = await replay(archive, { ...options, catalog: { ...catalog, snapshots }, recorded }).catch(
-    (failure: unknown) => {
-      // The newer snapshot may have what the log lacks.
-      if (failure instanceof BackupError && snapshots.length < catalog.snapshots.length)
-        return replay(archive, { ...options, catalog, recorded });
-      throw failure;
-    },
-  );
+  const whole = { ...options, recorded, write: (parts: Iterable<Uint8Array>) => dropParts(parts, options.signal) };
+  const replayed = await replay(archive, { ...whole, catalog: { ...catalog, snapshots } }).catch((failure: unknown) => {
+    // The newer snapshot may have what the log lacks.
+    if (failure instanceof BackupError && snapshots.length < catalog.snapshots.length)
+      return replay(archive, { ...whole, catalog });
+    throw failure;
+  });
   const { comparison } = replayed;
   const problem = comparison === undefined ? noDigest : comparison.difference;
   if (problem !== undefined) problems.push(problem);
@@ -72,10 +73,13 @@ export async function checkFiles(archive: Archive, catalog: Catalog, { onProgres
       bad.push({ message: failure.message, slot });
     }
   }
+  const firstParts = new Set(snapshots.map(({ folder }) => partName(folder, 0)));
   let count = 0;
-  for await (const [{ slot }, file] of archive.readEach(entries)) {
+  for await (const [{ name, slot }, file] of archive.readEach(entries)) {
     signal?.throwIfAborted();
     if (file instanceof BadFile) bad.push({ message: file.message, slot });
+    else if (firstParts.has(name) && lacksRows(file.body))
+      bad.push({ message: `${archive.show(name)} begins a snapshot that lacks its rows`, slot });
     onProgress?.(`checking the files: ${++count} of ${entries.length}`);
   }
   // The cluster may have removed its old files meanwhile.
@@ -83,4 +87,10 @@ export async function checkFiles(archive: Archive, catalog: Catalog, { onProgres
   const oldest = kept.snapshots.find(({ isComplete }) => isComplete)?.slot ?? 0;
   for (const { message, slot } of bad) if (slot >= oldest) problems.push(message);
   return { files: count + snapshots.length, problems };
+}
+
+function lacksRows(firstPart: Uint8Array): boolean {
+  const reader = new RowsReader();
+  reader.take(firstPart.subarray(0, rowsStartBytes));
+  return reader.start?.hasRows === false;
 }
