@@ -55,7 +55,19 @@ export type { RunListOptions, Workflow, WorkflowOf, WorkflowOptions } from "@syn
 export { RunCancelled, RunNotFound, StepTimeout } from "@synod/machines/internal";
 
 // Machines
-export { defineMachine } from "@synod/machines/internal";
+export { defineMachine, table } from "@synod/machines/internal";
+export type {
+  Index,
+  ReadonlyTable,
+  RowPage,
+  RowPageOptions,
+  RowRange,
+  Table,
+  TableDefinition,
+  TableOptions,
+  TableWrites,
+  UniqueIndex,
+} from "@synod/machines/internal";
 export type { CommandContext, MachineDefinition, MachineOptions } from "@synod/machines/internal";
 export type { QueryContext } from "@synod/machines/internal";
 export { jsonMachine, type JsonMachineOptions } from "@synod/machines/internal";
@@ -106,7 +118,7 @@ export {
 } from "@synod/calls/internal";
 export { JobLost, InvalidValue, WrongService, Closed, ChangeRefused } from "@synod/calls/internal";
 export { Unreachable } from "@synod/client";
-export { CallAborted, QuotaExceeded } from "@synod/machines/internal";
+export { CallAborted, QuotaExceeded, DuplicateKey, IndexNotReady, RowNotFound } from "@synod/machines/internal";
 export type { StoreErrorReason } from "@synod/store";
 export type { ClientError } from "@synod/calls/internal";
 

@@ -68,6 +68,7 @@ export { TransactionClient, type TransactionClientOptions } from "./transactions
 export type { Change, WatchOptions } from "./key-value/watching.ts";
 export type { ClientOf } from "@synod/calls/internal";
 export { CallAborted, InvalidInput, QuotaExceeded } from "@synod/machines/internal";
+export { DuplicateKey, IndexNotReady, RowNotFound } from "@synod/machines/internal";
 export type { CloseOptions } from "@synod/jobs/internal/worker";
 export type { AddedJob, JobOptions } from "@synod/machines/internal";
 export type { AddOptions, DeadLetter, Job, JobCounts } from "@synod/jobs/internal/worker";

@@ -5,6 +5,7 @@ import { copyOf } from "@synod/values/internal";
 import type { Clock } from "./clock.ts";
 import { callFunction, checkedInput } from "./functions.ts";
 import type { Machines, Running } from "./machines.ts";
+import { TableCall } from "./tables/table-call.ts";
 import { Transaction } from "./transaction.ts";
 
 export class Commands {
@@ -49,11 +50,13 @@ export class Commands {
     const outer = this.#transaction;
     this.#transaction = transaction;
     try {
-      return callFunction(running.code, "command", name, [
-        transaction.stateOf(running.data),
-        input,
-        this.#contextOf(running),
-      ]);
+      const { code, data, tables } = running;
+      const objects = transaction.stateOf(data);
+      const context = this.#contextOf(running);
+      if (tables.size === 0) return callFunction(code, "command", name, [objects, input, context]);
+      return new TableCall(tables, true).run(objects, (state) =>
+        callFunction(code, "command", name, [state, input, context]),
+      );
     } catch (failure) {
       transaction.abandon();
       throw failure;

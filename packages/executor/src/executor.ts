@@ -15,6 +15,7 @@ import { Quota } from "./quota.ts";
 import { isCommand, readRequest, Requests } from "./requests.ts";
 import { Invocations } from "./invocations.ts";
 import { Rows } from "./rows.ts";
+import { TableWork } from "./table-work.ts";
 import type { ExecutorHost, Turn, TurnResult } from "./turn.ts";
 
 /** Requests, reads and timers each get this long in a turn, so none keeps the others waiting. */
@@ -39,6 +40,7 @@ export class Executor<BuiltInFigures extends object = object> {
   readonly #quota: Quota;
   readonly #requests: Requests;
   readonly #queries: Queries;
+  readonly #tableWork: TableWork;
   #feed: Uint8Array[] = [];
   /** Whether the feed has brought rows that the machines do not have yet. */
   #hasNews = false;
@@ -70,6 +72,7 @@ export class Executor<BuiltInFigures extends object = object> {
     this.#quota = quota;
     this.#requests = new Requests({ machines, commands, invocations, quota, notify });
     this.#queries = new Queries(machines, invocations, clock, host);
+    this.#tableWork = new TableWork({ machines, invocations, quota, notify, nowMs: () => host.nowMs() });
   }
 
   /** The machines that it can run. */
@@ -89,7 +92,7 @@ export class Executor<BuiltInFigures extends object = object> {
   /** With the calls since the last figures. Undefined unless it is in charge. */
   takeFigures(): (Figures & BuiltInFigures) | undefined {
     if (!this.#machines.mayBegin) return undefined;
-    const machines = machineFigures(this.#machines, this.#invocations.takeUsage());
+    const machines = machineFigures(this.#machines, this.#invocations.takeUsage(), this.#tableWork.summaries);
     const added = builtInFigures(this.#machines, this.#clock.read()) as BuiltInFigures;
     return { epoch: this.#epoch, machines, ...added };
   }
@@ -126,6 +129,7 @@ export class Executor<BuiltInFigures extends object = object> {
     this.#machines.mayBegin = isInCharge;
     this.#unmet = turn.unmet;
     this.#quota.quotaBytes = turn.quotaBytes;
+    this.#quota.rowLimitBytes = turn.rowLimitBytes;
     const mayRun = isInCharge && this.#hasCode(this.#machines.outdated);
     const requests = this.#slice(mayRun ? turn.requests : [], (entry) => this.#request(entry));
     // Workers renew their leases before the timers of these run.
@@ -136,6 +140,7 @@ export class Executor<BuiltInFigures extends object = object> {
       if (asked !== undefined) this.#queries.ask(asked);
       return true;
     });
+    const tablesAtMs = isInCharge ? this.#tableWork.run(hasFollowed) : Infinity;
     const loaded = isInCharge ? [...this.#machines.loaded] : [];
     const answers = this.#queries.endTurn(
       hasFollowed || this.#rows.dirtyBytes > 0 || loaded.some(({ writes }) => writes.length > 0),
@@ -143,7 +148,9 @@ export class Executor<BuiltInFigures extends object = object> {
     const nowMs = this.#host.nowMs();
     this.#invocations.stopTiming(nowMs);
     for (const data of loaded) data.endTurn(this.#batch, nowMs, this.#host.pieceBytes);
-    const wakeAtMs = loaded.some(({ isBusy }) => isBusy) ? nowMs : Math.min(timerAtMs, this.#queries.wakeAtMs);
+    const wakeAtMs = loaded.some(({ isBusy }) => isBusy)
+      ? nowMs
+      : Math.min(timerAtMs, tablesAtMs, this.#queries.wakeAtMs);
     return {
       requests,
       reads,

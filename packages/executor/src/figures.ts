@@ -1,12 +1,14 @@
 /** What an executor tells operators about its machines. */
 import type { Usage } from "./invocations.ts";
 import type { Machines } from "./machines.ts";
+import type { TableSummary } from "./tables/summaries.ts";
 
 const unused: Usage = { calls: 0, callMs: 0, aborts: 0 };
 
 export interface MachineFigures extends Readonly<Usage> {
   readonly name: string;
   readonly sizeBytes: number;
+  readonly tables: readonly TableSummary[];
 }
 
 export interface Figures {
@@ -14,10 +16,15 @@ export interface Figures {
   readonly machines: readonly MachineFigures[];
 }
 
-export function machineFigures(machines: Machines, usage: ReadonlyMap<string, Usage>): readonly MachineFigures[] {
+export function machineFigures(
+  machines: Machines,
+  usage: ReadonlyMap<string, Usage>,
+  tables: ReadonlyMap<string, readonly TableSummary[]>,
+): readonly MachineFigures[] {
   return Array.from(machines.names, (name) => ({
     name,
     sizeBytes: machines.summaryOf(name)?.sizeBytes ?? 0,
+    tables: tables.get(name) ?? [],
     ...(usage.get(name) ?? unused),
   }));
 }

@@ -4,7 +4,7 @@ export { Dispatcher, type DispatcherOptions, type ExecutorLink } from "./dispatc
 export { codeFacts } from "./dispatcher/successors.ts";
 export { Executor } from "./executor.ts";
 export type { Figures, MachineFigures } from "./figures.ts";
-export { inspectionName, type MachineSummary } from "./inspection.ts";
+export { inspectionName, type MachineSummary, type RowsRequest } from "./inspection.ts";
 export type { StateEntry, StateKey, StatePage, StateRequest, ValueKind, ValueSummary } from "./state-pages.ts";
 export {
   beginItem,
@@ -23,6 +23,7 @@ export { Journal } from "./journal.ts";
 export { Rows } from "./rows.ts";
 export { Machine, type Roots } from "./machine.ts";
 export type { FailedBegin } from "./machines.ts";
+export type { IndexSummary, TableSummary } from "./tables/summaries.ts";
 export { TestNode, type TestTurn } from "./test-node.ts";
 export { commandInvocation, invocationKind, type Abort, type Invocation, type Turn, type TurnResult } from "./turn.ts";
 export { keySpace } from "./key-spaces.ts";

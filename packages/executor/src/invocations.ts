@@ -67,7 +67,7 @@ export class Invocations {
     const outer = this.#present;
     // A machine may begin within a command, whose time then includes that.
     const usage = outer === noInvocation ? this.#time(machine) : this.#usageOf(machine);
-    usage.calls += 1;
+    if (invocation[0] !== invocationKind.conversion) usage.calls += 1;
     this.#enter(invocation);
     try {
       return work();

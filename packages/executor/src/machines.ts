@@ -9,12 +9,16 @@ import type { Rows } from "./rows.ts";
 import { Machine, type Roots } from "./machine.ts";
 import { firstRoots, migratedRoots } from "./migration.ts";
 import type { Invocations } from "./invocations.ts";
+import { Catalog } from "./tables/catalog.ts";
+import { deploy, tablesFor } from "./tables/deploy.ts";
+import type { StoredTables } from "./tables/table-call.ts";
 import { invocationKind } from "./turn.ts";
 
 /** A machine whose data have the version of its code. */
 export interface Running {
   readonly code: MachineDefinition;
   readonly data: Machine;
+  readonly tables: StoredTables;
 }
 
 /** A version of a machine whose `initial` or `migrate` has failed. */
@@ -31,6 +35,7 @@ interface Foreign {
 
 export class Machines {
   readonly rows: Rows;
+  readonly catalog: Catalog;
   readonly builtIn: ReadonlyMap<string, BuiltInMachine>;
   readonly #invocations: Invocations;
   readonly #batch: ByteWriter;
@@ -59,6 +64,7 @@ export class Machines {
     for (const each of [...builtIn.map(({ definition }) => definition), ...code]) this.#code.set(each.name, each);
     this.#invocations = invocations;
     this.rows = rows;
+    this.catalog = new Catalog(rows, (machine) => this.#running.delete(machine));
     this.#batch = batch;
     this.#notify = notify;
   }
@@ -118,11 +124,12 @@ export class Machines {
   }
 
   clear(): void {
-    for (const each of [this.#loaded, this.#foreign, this.#running]) each.clear();
+    for (const each of [this.#loaded, this.#foreign, this.#running, this.catalog]) each.clear();
   }
 
   /** Loads what other executors have written to the rows. */
   follow(): void {
+    this.catalog.load();
     const journals = new Map(Journal.all(this.rows).map((journal) => [journal.name, journal]));
     for (const [name, data] of this.#loaded)
       if (journals.get(name)?.continues(data.journal) !== true) this.#forget(name);
@@ -141,7 +148,9 @@ export class Machines {
     if (running === undefined) {
       const code = this.#code.get(machine);
       const data = this.#loaded.get(machine);
-      if (code !== undefined && code.version === data?.version) this.#running.set(machine, (running = { code, data }));
+      if (code === undefined || code.version !== data?.version) return undefined;
+      const tables = tablesFor(this.catalog, code);
+      if (tables !== undefined) this.#running.set(machine, (running = { code, data, tables }));
     }
     return running !== undefined && running.code.version >= version ? running : undefined;
   }
@@ -178,6 +187,7 @@ export class Machines {
     }
     this.#foreign.get(name)?.journal.remove();
     if (!this.#foreign.delete(name)) return false;
+    this.catalog.save(name, []);
     beginItem(this.#batch, "remove", name);
     return true;
   }
@@ -193,11 +203,13 @@ export class Machines {
   #begin(code: MachineDefinition, old: Machine | undefined): void {
     const { name, version } = code;
     const call = old === undefined ? "initial" : "migrate";
+    const notify = (notice: string): void => this.#notify(`the machine ${name}: ${notice}`);
+    const tablesOf = (step: MachineDefinition): StoredTables => deploy(this.catalog, step, notify);
     // `migrate` gets a copy, so that it changes nothing if it fails.
     const roots = (): Roots =>
       old === undefined
-        ? firstRoots(code)
-        : migratedRoots(code, readValue(new ByteReader(baseOf(old.roots).base)) as Roots, old.version);
+        ? firstRoots(code, tablesOf)
+        : migratedRoots(code, readValue(new ByteReader(baseOf(old.roots).base)) as Roots, old.version, tablesOf);
     try {
       // A command that calls this machine may still be undone.
       this.rows.lastingly(() => {
@@ -206,11 +218,13 @@ export class Machines {
         const journal = old?.journal ?? new Journal(this.rows, name);
         journal.begin(base);
         journal.save({ version, sizeBytes, timers });
+        this.#running.delete(name);
         this.#loaded.set(name, new Machine(journal, base));
         writeSummary(this.#batch, name, journal.summary);
       });
     } catch (failure) {
       this.rows.requireSound();
+      this.catalog.load();
       const reason = `${call} failed: ${messageOf(failure)}; correct it, and start the nodes again`;
       this.#failures.set(name, { machine: name, version, reason });
       this.#notify(`version ${version} of the machine ${name} cannot begin: ${reason}`);

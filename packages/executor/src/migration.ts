@@ -4,14 +4,19 @@ import { messageOf } from "@synod/replica/internal";
 import { exactKindOf, isObject } from "@synod/values/internal";
 import { checkedInput } from "./functions.ts";
 import type { Roots } from "./machine.ts";
+import { TableCall, type StoredTables } from "./tables/table-call.ts";
+
+/** Gives the machine the tables of a version. */
+type Deploy = (code: MachineDefinition) => StoredTables;
 
 /** Throws what the user's code throws. */
-export function firstRoots({ initial }: MachineDefinition): Roots {
-  return [asState(initial()), { last: 0, byId: new Map() }];
+export function firstRoots(code: MachineDefinition, deploy: Deploy): Roots {
+  deploy(code);
+  return [besideTables(asState(code.initial()), code), { last: 0, byId: new Map() }];
 }
 
 /** May change the old state. Throws what the user's code throws, or why the data do not fit the new version. */
-export function migratedRoots(code: MachineDefinition, [state, timers]: Roots, from: number): Roots {
+export function migratedRoots(code: MachineDefinition, [state, timers]: Roots, from: number, deploy: Deploy): Roots {
   for (const { command, input } of timers.byId.values()) {
     try {
       if (!Object.hasOwn(code.commands, command)) throw new TypeError("there is no such command");
@@ -21,20 +26,28 @@ export function migratedRoots(code: MachineDefinition, [state, timers]: Roots, f
       throw new TypeError(`a timer waits for the command ${command}, but ${messageOf(cause)}; ${advice}`, { cause });
     }
   }
-  return [migrated(code, state, from), timers];
+  return [besideTables(migrated(code, state, from, deploy), code), timers];
 }
 
-function migrated(code: MachineDefinition, state: object, from: number): object {
+function migrated(code: MachineDefinition, state: object, from: number, deploy: Deploy): object {
   const { version, previous, migrate } = code;
+  const hasPrevious = from < version && previous !== undefined && previous.version >= from;
+  // The tables may differ although the version is the same, and only the new code must fit them.
+  const before = hasPrevious && previous.version > from ? migrated(previous, state, from, deploy) : state;
+  const tables = deploy(code);
   if (from === version) return state;
-  if (previous !== undefined && previous.version >= from) {
-    const before = migrated(previous, state, from);
-    return migrate === undefined ? before : asState(migrate(before as never, previous.version));
-  }
-  if (from < version - 1 && (migrate?.length ?? 0) < 2) {
+  const hasOnlyTables = (): boolean => tables.size > 0 && isEmpty(asState(code.initial()));
+  const needsNothing = migrate === undefined && isEmpty(state) && hasOnlyTables();
+  if (!hasPrevious && from < version - 1 && (migrate?.length ?? 0) < 2 && !needsNothing) {
     throw new TypeError(`the state has version ${from}; write migrate(old, from), which handles that version too`);
   }
-  if (migrate !== undefined) return asState(migrate(state as never, from));
+  if (migrate !== undefined) {
+    const result = new TableCall(tables, true).run({}, (members) =>
+      migrate(before as never, hasPrevious ? previous.version : from, members as never),
+    );
+    return result === undefined && hasOnlyTables() ? {} : asState(result);
+  }
+  if (hasPrevious) return before;
   const lacking = differenceOf(state, asState(code.initial()));
   if (lacking !== undefined) throw new TypeError(`the state of version ${from} ${lacking}; add migrate`);
   return state;
@@ -47,6 +60,22 @@ function differenceOf(state: object, initial: object): string | undefined {
   const fields = Array.isArray(initial) ? [] : Object.entries(initial);
   const [field] = fields.find(([key, value]) => value !== undefined && !Object.hasOwn(state, key)) ?? [];
   return field && `lacks the field ${field}`;
+}
+
+function isEmpty(state: object): boolean {
+  return exactKindOf(state) === "object" && Object.keys(state).length === 0;
+}
+
+/** @throws TypeError if the tables cannot be members of it */
+function besideTables(state: object, { tables }: MachineDefinition): object {
+  for (const name of Object.keys(tables)) {
+    if (exactKindOf(state) !== "object") throw new TypeError("beside tables, the state must be a plain object");
+    if (Object.hasOwn(state, name))
+      throw new TypeError(
+        `${name} is both a table and a field of the state; let migrate move its data, and leave the field out`,
+      );
+  }
+  return state;
 }
 
 function asState(value: unknown): object {

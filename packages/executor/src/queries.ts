@@ -15,6 +15,8 @@ import type { Machines, Running } from "./machines.ts";
 import { writeAnswer, writeError } from "./outcome.ts";
 import { replyWith } from "./replies.ts";
 import type { Invocations } from "./invocations.ts";
+import { RecentWrites, type ReadSet } from "./tables/read-set.ts";
+import { TableCall } from "./tables/table-call.ts";
 import { invocationKind, type ExecutorHost, type Read, type TurnResult } from "./turn.ts";
 
 /** A client repeats a waiting read after a second. One that has not done so for this long has gone. */
@@ -87,7 +89,9 @@ interface Shared {
   outcome: Uint8Array | undefined;
   /** Undefined in the same case, or if the query has thrown. */
   observations: Observations | undefined;
-  /** It is valid while this machine has this number of changes or the observations hold, and until this time. */
+  /** Undefined if the machine has no tables. */
+  readonly reads: ReadSet | undefined;
+  /** It is valid while its reads hold, this machine has this number of changes or the observations hold, and until this time. */
   readonly data: Machine;
   changes: number;
   readonly untilMs: number;
@@ -103,6 +107,7 @@ export class Queries {
   /** By client and sequence, beginning with the oldest. */
   readonly #waiting = new Map<string, Asked & { readonly sinceMs: number }>();
   readonly #shared = new Map<string, Shared>();
+  readonly #recentWrites: RecentWrites;
   #sharedBytes = 0;
   #answers: TurnResult["answers"][number][] = [];
   /** When it may look at the waiting reads again, and when it must. */
@@ -115,6 +120,7 @@ export class Queries {
   constructor(machines: Machines, invocations: Invocations, clock: Clock, host: ExecutorHost) {
     this.#machines = machines;
     this.#inspection = new Inspection(machines, host.heapBytes, () => host.nowMs());
+    this.#recentWrites = new RecentWrites(machines.rows);
     this.#invocations = invocations;
     this.#clock = clock;
     this.#host = host;
@@ -129,6 +135,7 @@ export class Queries {
 
   clear(): void {
     for (const each of [this.#waiting, this.#shared]) each.clear();
+    this.#recentWrites.stop();
     this.#sharedBytes = 0;
   }
 
@@ -144,6 +151,7 @@ export class Queries {
   endTurn(hasChanged: boolean): TurnResult["answers"] {
     const nowMs = this.#host.nowMs();
     if (hasChanged) this.#dueAtMs = nowMs;
+    this.#recentWrites.endGroup();
     if (nowMs > this.#tidiedAtMs + forgetMs) this.#forget(nowMs);
     if (nowMs >= this.wakeAtMs) {
       this.#dueAtMs = Infinity;
@@ -204,23 +212,27 @@ export class Queries {
     const nowMs = this.#host.nowMs();
     const old = this.#shared.get(query.key);
     if (old?.data === data && old.changes !== data.changes && old.observations?.stillHold) old.changes = data.changes;
-    const isValid = old?.data === data && old.changes === data.changes && nowMs < old.untilMs;
+    const isValid =
+      old?.data === data && old.changes === data.changes && nowMs < old.untilMs && old.reads?.stillHolds() !== false;
     let shared = isValid && (old.outcome !== undefined || old.id === query.known) ? old : undefined;
     if (shared === undefined) {
       this.#hasReadTime = false;
       const observed = new Observations();
+      const reads = running.tables.size === 0 ? undefined : this.#recentWrites.newReadSet();
       const outcome = throughBytes(
-        (writer) => this.#run(running, query, writer, observed),
+        (writer) => this.#run(running, query, writer, observed, reads),
         ({ source, endOffset }) => source.slice(0, endOffset),
       );
       // An abort does not follow from the state.
       const observations = outcome[0] === outcomeKind.answer ? observed : undefined;
+      if (observations === undefined) reads?.addEverything();
+      reads?.end();
       const isSame = isValid || (old?.outcome !== undefined && byteString(old.outcome) === byteString(outcome));
       const id = isSame ? old.id : 2 + Math.floor(this.#host.random() * 2 ** 52);
       const untilMs = this.#hasReadTime ? this.#host.nowMs() + timedMs : Infinity;
       this.#dropOutcome(old);
       if (this.#sharedBytes > maxSharedBytes) for (const each of this.#shared.values()) this.#dropOutcome(each);
-      shared = { id, outcome, observations, data, changes: data.changes, untilMs, usedAtMs: nowMs };
+      shared = { id, outcome, observations, reads, data, changes: data.changes, untilMs, usedAtMs: nowMs };
       this.#shared.set(query.key, shared);
       this.#sharedBytes += sizeOf(shared);
     }
@@ -229,15 +241,22 @@ export class Queries {
     return shared;
   }
 
-  #run({ code, data }: Running, { name, bytes, inputAt }: Query, reply: ByteWriter, observations?: Observations): void {
+  #run(
+    { code, data, tables }: Running,
+    { name, bytes, inputAt }: Query,
+    reply: ByteWriter,
+    observations?: Observations,
+    reads?: ReadSet,
+  ): void {
     const start = reply.length;
     const change = new Change(data.roots, observations);
     try {
       this.#invocations.run([invocationKind.query, crc32c(bytes), bytes.length], code.name, name, () => {
         if (name === readyQuery) return writeAnswer(reply, undefined);
-        const state = change.root(0);
+        const objects = change.root(0);
         const input = readValue(new ByteReader(bytes, inputAt));
-        writeAnswer(reply, callFunction(code, "query", name, [state, input, this.#context]));
+        const run = (state: object): unknown => callFunction(code, "query", name, [state, input, this.#context]);
+        writeAnswer(reply, tables.size === 0 ? run(objects) : new TableCall(tables, false, reads).run(objects, run));
       });
     } catch (thrown) {
       reply.truncate(start);
@@ -251,6 +270,7 @@ export class Queries {
     for (const [name, { sinceMs }] of this.#waiting) if (nowMs > sinceMs + forgetMs) this.#waiting.delete(name);
     for (const [key, shared] of this.#shared)
       if (nowMs > shared.usedAtMs + forgetMs && this.#shared.delete(key)) this.#dropOutcome(shared);
+    if ([...this.#shared.values()].every(({ reads }) => reads === undefined)) this.#recentWrites.stop();
   }
 
   /** After the next change, its subscribers get the answer even if it is the same. They notice that. */
@@ -258,9 +278,10 @@ export class Queries {
     if (shared === undefined) return;
     this.#sharedBytes -= sizeOf(shared);
     shared.outcome = shared.observations = undefined;
+    shared.reads?.widen();
   }
 }
 
-function sizeOf({ outcome, observations }: Shared): number {
-  return (outcome?.length ?? 0) + (observations?.sizeBytes ?? 0);
+function sizeOf({ outcome, observations, reads }: Shared): number {
+  return outcome === undefined ? 0 : outcome.length + (observations?.sizeBytes ?? 0) + (reads?.sizeBytes ?? 0);
 }

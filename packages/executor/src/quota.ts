@@ -10,6 +10,7 @@ export class Quota {
   readonly #heapBytes: number;
   /** What the store leaves of the cluster's quota. */
   quotaBytes = Infinity;
+  rowLimitBytes = Infinity;
 
   constructor(machines: Machines, heapBytes: number) {
     this.#machines = machines;
@@ -18,6 +19,20 @@ export class Quota {
 
   get #limitBytes(): number {
     return Math.min(this.quotaBytes, this.#heapBytes);
+  }
+
+  get areRowsFull(): boolean {
+    return this.#machines.rows.sizeBytes >= this.rowLimitBytes;
+  }
+
+  /** Like `admit`, for a command that has written its rows. @param beforeBytes the size of all rows before it */
+  admitRows(machine: string, beforeBytes: number, share: number): void {
+    const { sizeBytes } = this.#machines.rows;
+    if (sizeBytes <= beforeBytes || sizeBytes <= share * this.rowLimitBytes || share === Infinity) return;
+    const message =
+      `the rows of all machines take ${mebibytes(beforeBytes)}, this call adds ${sizeBytes - beforeBytes} bytes, and their limit is ` +
+      `${mebibytes(this.rowLimitBytes)}; delete rows, or raise rowLimitBytes`;
+    throw this.#refusal(machine, message);
   }
 
   /** @param share of the limit. @throws QuotaExceeded, or the `quotaError` of a built-in machine */
@@ -32,8 +47,12 @@ export class Quota {
     const message =
       `machines, timers and jobs take ${mebibytes(sizeBytes)}, this call adds ${Math.ceil(growthBytes)} bytes, and ${limit} ` +
       `${mebibytes(this.#limitBytes)}; remove data, or ${remedy}`;
+    throw this.#refusal(machine, message);
+  }
+
+  #refusal(machine: string, message: string): Error {
     const QuotaError = this.#machines.builtIn.get(machine)?.quotaError ?? QuotaExceeded;
-    throw new QuotaError(message);
+    return new QuotaError(message);
   }
 }
 

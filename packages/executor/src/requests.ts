@@ -69,6 +69,8 @@ export class Requests {
   readonly #reply = new ByteWriter();
   /** The calls of this request that have exceeded the time limit. */
   #overdue: MachineCall[] = [];
+  /** The size of all rows before the present command. */
+  #rowBytes = 0;
 
   constructor(parts: RequestParts) {
     this.#parts = parts;
@@ -150,6 +152,7 @@ export class Requests {
   /** Rows are written at once, and undone if the command fails. Objects change only when the returned function is called. */
   #invoke(invocation: Invocation, machine: string, command: string, prepare: () => () => void): () => void {
     const { invocations, machines } = this.#parts;
+    this.#rowBytes = machines.rows.sizeBytes;
     return machines.rows.atomically(() => invocations.run(invocation, machine, command, prepare));
   }
 
@@ -164,6 +167,10 @@ export class Requests {
   #prepare(transaction: Transaction, machine: string, command: string, share: number): () => void {
     const builtIn = this.#parts.machines.builtIn.get(machine);
     const allowed = builtIn === undefined ? share : (builtIn.shares.get(command) ?? Infinity);
-    return transaction.prepare((growthBytes) => this.#parts.quota.admit(machine, growthBytes, allowed));
+    const { quota } = this.#parts;
+    return transaction.prepare((growthBytes) => {
+      quota.admitRows(machine, this.#rowBytes, allowed);
+      quota.admit(machine, growthBytes, allowed);
+    });
   }
 }

@@ -34,12 +34,12 @@ const firstChunk = 16;
 const maxChunk = 512;
 
 export class Rows {
-  /** Whether the present call may write. */
-  mayWrite = false;
+  /** Grows with each write of this executor. */
+  writeCount = 0;
   /** What a read of the store has thrown. The user's code may catch that, but the turn must not count. */
   fault: Error | undefined;
-  /** Gets each key that is written, here or by another executor. */
-  onWrite: ((key: string) => void) | undefined;
+  /** Gets each cell just before it is written, here or by another executor. */
+  onWrite: ((cell: Cell) => void) | undefined;
   readonly #open: (place: string) => RowSource;
   readonly #cacheBytes: number;
   /** Stands in for a store that is in the memory of another thread. */
@@ -151,8 +151,10 @@ export class Rows {
   }
 
   /** Undefined deletes the row. */
-  set(key: string, value: string | undefined): void {
-    this.#write(this.#entryOf(key), value);
+  set(key: string, value: string | undefined, decoded?: unknown): void {
+    const entry = this.#entryOf(key);
+    this.#write(entry, value);
+    entry.decoded = decoded;
   }
 
   /** `set` for a key that has no row, without a read. */
@@ -230,6 +232,7 @@ export class Rows {
 
   #write(entry: Entry, value: string | undefined): void {
     if (value === entry.value) return;
+    this.writeCount += 1;
     if (this.#depth > 0) this.#undo.push({ entry, value: entry.value });
     this.#assign(entry, value);
   }
@@ -248,9 +251,9 @@ export class Rows {
 
   #change(entry: Entry, value: string | undefined): void {
     const { key } = entry;
+    this.onWrite?.(entry);
     entry.value = value;
     entry.decoded = undefined;
-    this.onWrite?.(key);
     if (this.#changed.has(key)) return;
     this.#changed.set(key, entry);
     this.#unsorted.push(entry);

@@ -83,7 +83,7 @@ export interface ExecutorHost {
   readonly enter: (kind: number, first: number, second: number) => void;
 }
 
-export const invocationKind = { none: 0, command: 1, query: 2, timer: 3, begin: 4 } as const;
+export const invocationKind = { none: 0, command: 1, query: 2, timer: 3, begin: 4, conversion: 5 } as const;
 
 /** The session needs a number of its own, because it is near 10 ** 14 after a restore. */
 export function commandInvocation(session: number, sequence: number, index: number): Invocation {

@@ -74,4 +74,4 @@ export const defineBuiltIn = defineMachine as <
   options: MachineOptions<State, Commands, Queries, Nothing, Errors, OldState> & {
     readonly commands: Readonly<Record<CommandName, unknown>>;
   } & NoInfer<FittingTimers<Commands, Nothing>>,
-) => NoInfer<MachineDefinition<State, Commands, Queries, Nothing, Errors>>;
+) => NoInfer<MachineDefinition<State, Commands, Queries, Nothing, Errors, Nothing>>;

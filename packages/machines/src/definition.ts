@@ -3,6 +3,8 @@ import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./inferred.ts";
 import type { AddedJob, NewJobOptions } from "./job-options.ts";
 import { registerDefinition } from "./registry.ts";
 import type { StandardSchema } from "./standard-schema.ts";
+import { faultOfTables } from "./table.ts";
+import type { CommandState, QueryState, TableDefinitions, TablesOf } from "./table-types.ts";
 import type { FittingTimers, SchemaInput, TimersOf } from "./timer-types.ts";
 
 /** The third argument of a query. */
@@ -54,13 +56,17 @@ type Functions<State, Inputs, Rest extends readonly unknown[]> = Readonly<
 
 export type ErrorClasses = Readonly<Record<string, new (...parameters: never) => Error>>;
 
-export interface MachineOptions<State, Commands, Queries, Inputs, Errors, OldState> {
+export interface MachineOptions<State, Commands, Queries, Inputs, Errors, OldState, Tables = Nothing> {
   /** Identifies the machine in its cluster. */
   readonly name: string;
   /** A whole number from 1. Increase it when the form of the state changes, or callers depend on the new code. */
   readonly version: number;
-  /** Creates the state before the first command: an object, array, map or set of plain data. */
-  readonly initial: () => State;
+  /** Creates the state before the first command: an object, array, map or set of plain data. Beside `tables`, it is optional, and an object. */
+  readonly initial?: () => State;
+  /** Results of `table`, by name. Commands and queries get them as members of the state. */
+  readonly tables?: Tables;
+  /** The tables of earlier versions whose rows are deleted. A version that lacks another table with rows does not begin. */
+  readonly dropTables?: readonly string[];
   /**
    * Functions `(state, input, context)` that change the state in place, and return an answer. They must be synchronous.
    * If one throws, nothing has changed, and the caller gets the error.
@@ -74,8 +80,12 @@ export interface MachineOptions<State, Commands, Queries, Inputs, Errors, OldSta
   readonly errors?: Errors;
   /** The version before this one. Its `migrate` converts older states, and it gives `migrate` its type. */
   readonly previous?: { readonly initial: () => OldState; readonly url: string | undefined };
-  /** Converts the state of the earlier version `from`. By default, the state stays as it is. */
-  readonly migrate?: (state: OldState, from: number) => NoInfer<State>;
+  /** Converts the state of the earlier version `from`. By default, the state stays as it is. It may move objects into the tables. */
+  readonly migrate?: (
+    state: OldState,
+    from: number,
+    tables: NoInfer<TablesOf<Tables>>,
+  ) => NoInfer<State | ([keyof State] extends [never] ? void : never)>;
 }
 
 /** A machine for `Cluster.start({ machines })` and `cluster.clientOf()`. */
@@ -85,18 +95,21 @@ export interface MachineDefinition<
   Queries = Readonly<Record<string, (state: never, input: never, context: never) => unknown>>,
   Inputs = Schemas,
   Errors = ErrorClasses,
+  Tables = TableDefinitions,
 > {
   /** The module that defines it; undefined in a CommonJS bundle. */
   readonly url: string | undefined;
   readonly name: string;
   readonly version: number;
   readonly initial: () => State;
+  readonly tables: Tables;
+  readonly dropTables: readonly string[];
   readonly commands: Commands;
   readonly queries: Queries;
   readonly inputs: Inputs;
   readonly errors: Errors;
   readonly previous: MachineDefinition | undefined;
-  readonly migrate: ((state: never, from: number) => State) | undefined;
+  readonly migrate: ((state: never, from: number, tables: never) => State) | undefined;
 }
 
 /** Without `migrate`, the next version gets the old state as it is. */
@@ -124,7 +137,7 @@ export function defineMachine<
   CommandName extends string,
   // An alias for the context would appear in the declaration files of users, which cannot import it.
   Commands extends Functions<
-    State,
+    CommandState<State, Tables>,
     Inputs,
     [context: CommandContext<{ [Name in CommandName]: SchemaInput<Inputs, Name> }>]
   >,
@@ -132,23 +145,38 @@ export function defineMachine<
   Inputs extends Schemas = Nothing,
   Errors extends ErrorClasses = Nothing,
   OldState = never,
+  Tables extends TableDefinitions = Nothing,
 >(
   module: { readonly url?: string },
-  options: MachineOptions<State, Commands, Queries, Inputs, Errors, OldState> & {
+  options: MachineOptions<State, Commands, Queries, Inputs, Errors, OldState, Tables> & {
     readonly commands: Readonly<Record<CommandName, unknown>>;
-    readonly queries?: Functions<State, NoInfer<Inputs>, [context: QueryContext]>;
+    readonly queries?: Functions<QueryState<State, NoInfer<Tables>>, NoInfer<Inputs>, [context: QueryContext]>;
   } & NoInfer<NeededMigration<OldState, State> & FittingTimers<Commands, Inputs>>,
-): NoInfer<MachineDefinition<State, Commands, Queries, Inputs, Errors>> {
+): NoInfer<MachineDefinition<State, Commands, Queries, Inputs, Errors, Tables>> {
   if (options === undefined) throw new TypeError("defineMachine: expected import.meta, and then the options");
-  const { name, version, initial, commands, queries = {}, inputs = {}, errors = {}, previous, migrate } = options;
+  const { name, version, commands, queries = {}, inputs = {}, errors = {}, previous, migrate } = options;
+  const { tables = {}, dropTables = [], initial = options.tables && ((): object => ({})) } = options;
   const { url } = module;
-  const definition = { url, name, version, initial, commands, queries, inputs, errors, previous, migrate };
+  const definition = {
+    url,
+    name,
+    version,
+    initial,
+    tables,
+    dropTables,
+    commands,
+    queries,
+    inputs,
+    errors,
+    previous,
+    migrate,
+  };
   const checked = definition as MachineDefinition;
   const unknown = Object.keys(options).find((option) => !(option in definition) || option === "url");
   const fault = unknown === undefined ? faultOf(checked) : `there is no option ${unknown}`;
   if (fault !== undefined) throw new TypeError(`the machine ${name}: ${fault}`);
   registerDefinition(checked, Object(module));
-  return definition as MachineDefinition<State, Commands, Queries, Inputs, Errors>;
+  return definition as MachineDefinition<State, Commands, Queries, Inputs, Errors, Tables>;
 }
 
 function faultOf(definition: MachineDefinition): string | undefined {
@@ -173,7 +201,8 @@ function faultOf(definition: MachineDefinition): string | undefined {
     if (typeof schema?.["~standard"]?.validate === "function") continue;
     return `inputs.${each}: expected a Standard Schema; for Effect, use Schema.toStandardSchemaV1`;
   }
-  if (previous === undefined) return undefined;
+  const ofTables = faultOfTables(definition.tables, definition.dropTables, version);
+  if (ofTables !== undefined || previous === undefined) return ofTables;
   const isEarlier = previous.name === name && previous.version < version;
   return isEarlier ? undefined : `previous: expected a definition of ${name} with a version below ${version}`;
 }

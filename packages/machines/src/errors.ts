@@ -28,6 +28,39 @@ export class QuotaExceeded extends Error {
   readonly _tag = "QuotaExceeded";
 }
 
+/** A table has a row with this key, or with these values in a unique index. */
+export class DuplicateKey extends Error {
+  override readonly name = "DuplicateKey";
+  readonly _tag = "DuplicateKey";
+  readonly table: string;
+  /** Undefined for the key of the table. */
+  readonly index: string | undefined;
+
+  constructor(message: string, table: string, index: string | undefined) {
+    super(message);
+    this.table = table;
+    this.index = index;
+  }
+}
+
+/** `update` has found no row with its key. */
+export class RowNotFound extends Error {
+  override readonly name = "RowNotFound";
+  readonly _tag = "RowNotFound";
+  readonly table: string;
+
+  constructor(message: string, table: string) {
+    super(message);
+    this.table = table;
+  }
+}
+
+/** A call needs an index that is still being filled after a deploy. */
+export class IndexNotReady extends Error {
+  override readonly name = "IndexNotReady";
+  readonly _tag = "IndexNotReady";
+}
+
 /** A job was not added, because its queue or the cluster has reached a limit. */
 export class QueueFull extends Error {
   override readonly name = "QueueFull";
@@ -74,6 +107,9 @@ export function notFound(workflow: string, id: string): RunNotFound {
 
 /** Their stacks say nothing that their messages do not. */
 export const refusals: ErrorClasses = {
+  DuplicateKey,
+  IndexNotReady,
+  RowNotFound,
   InvalidInput,
   QueueFull,
   QuotaExceeded,

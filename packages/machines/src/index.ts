@@ -17,3 +17,17 @@ export { InvalidInput, type StandardSchema } from "./standard-schema.ts";
 export { CallAborted, QuotaExceeded } from "./errors.ts";
 export { FinalError } from "./errors.ts";
 export { RunCancelled, RunNotFound, StepTimeout } from "./errors.ts";
+export { DuplicateKey, IndexNotReady, RowNotFound } from "./errors.ts";
+export { table } from "./table.ts";
+export type {
+  Index,
+  ReadonlyTable,
+  RowPage,
+  RowPageOptions,
+  RowRange,
+  Table,
+  TableDefinition,
+  TableOptions,
+  TableWrites,
+  UniqueIndex,
+} from "./table-types.ts";

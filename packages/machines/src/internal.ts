@@ -40,6 +40,9 @@ export { describeError, errorFrom } from "./error-description.ts";
 export { textOf } from "./error-text.ts";
 export {
   CallAborted,
+  DuplicateKey,
+  IndexNotReady,
+  RowNotFound,
   FinalError,
   isFinalError,
   notFound,
@@ -56,4 +59,27 @@ export { encodeJson, readJson } from "./json/json-text.ts";
 export { decodeState, encodeState } from "./json/state-text.ts";
 export { pageByName, type NamePage } from "./name-pages.ts";
 export { inProgramOnly, setDefinitionLoader, uptimeOf, variantOf, type DefinitionLoader } from "./registry.ts";
-export { checkInput, InvalidInput, outputOf, type StandardSchema } from "./standard-schema.ts";
+export {
+  checkInput,
+  InvalidInput,
+  issuesOf,
+  maxIssues,
+  outputOf,
+  validated,
+  type StandardSchema,
+} from "./standard-schema.ts";
+export { table } from "./table.ts";
+export type {
+  QueryState,
+  RowConversion,
+  Index,
+  ReadonlyTable,
+  RowPage,
+  RowPageOptions,
+  RowRange,
+  Table,
+  TableDefinition,
+  TableOptions,
+  TableWrites,
+  UniqueIndex,
+} from "./table-types.ts";

@@ -26,26 +26,31 @@ export class InvalidInput extends Error {
   }
 }
 
-const maxIssues = 10;
+export const maxIssues = 10;
 
 /** Returns the output of the schema. @throws InvalidInput; TypeError if the schema is asynchronous */
 export function checkInput(schema: StandardSchema, input: unknown, call: string): unknown {
+  return outputOf(validated(schema, input, call), call);
+}
+
+/** @throws TypeError if the schema is asynchronous */
+export function validated(schema: StandardSchema, input: unknown, call: string): SchemaResult<unknown> {
   const result = schema["~standard"].validate(input);
   if (result instanceof Promise) {
     // The caller gets the error below. A rejection must not end the thread.
     result.catch(() => undefined);
     throw new TypeError(`the schema of ${call} is asynchronous, or has thrown; a machine needs its result at once`);
   }
-  return outputOf(result, call);
+  return result;
 }
 
 /** @throws InvalidInput */
 export function outputOf<Output>(result: SchemaResult<Output>, call: string): Output {
   if (result.issues === undefined) return result.value;
+  throw new InvalidInput(call, issuesOf({ issues: result.issues.slice(0, maxIssues) }));
+}
+
+export function issuesOf({ issues = [] }: SchemaResult<unknown>): InvalidInput["issues"] {
   const keyOf = (segment: PathSegment): string => String(typeof segment === "object" ? segment.key : segment);
-  const issues = result.issues.slice(0, maxIssues);
-  throw new InvalidInput(
-    call,
-    issues.map(({ path = [], message }) => ({ path: path.map(keyOf).join("."), message })),
-  );
+  return issues.map(({ path = [], message }) => ({ path: path.map(keyOf).join("."), message }));
 }

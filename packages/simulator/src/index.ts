@@ -6,7 +6,7 @@ export { checkHistory, HistoryError, keyValueModel, readHistory, refused } from 
 export { UnknownOperation, writeHistory } from "@synod/linearizability";
 export type { Answered, Asked, CheckOptions, Effect, HistoryEvent, Model, Stored } from "@synod/linearizability";
 export type { Verdict } from "@synod/linearizability";
-export { defineMachine, jsonMachine, type JsonMachineOptions } from "@synod/machines/internal";
+export { defineMachine, jsonMachine, table, type JsonMachineOptions } from "@synod/machines/internal";
 export type { StateMachine } from "@synod/replica";
 export { acquit, exhibits, visit, type Acquittal, type Exhibit, type Visit } from "@synod/museum";
 export { Disk, drawSequence, scenarios, seededRandom, Stage } from "@synod/stage";

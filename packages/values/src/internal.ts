@@ -2,6 +2,8 @@
 export { copyOfBytes, isBuffer } from "./buffers.ts";
 export { Change, ReplayedChange } from "./change.ts";
 export { exactKindOf } from "./exact-data.ts";
+export { newTarget } from "./drafts/shown.ts";
+export { flatCopyOf, freeze, textOfValue, valueOfText } from "./frozen-values.ts";
 export { Holders } from "./holders.ts";
 export { Observations } from "./observations.ts";
 export {

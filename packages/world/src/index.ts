@@ -2,7 +2,7 @@
  * A deterministic simulation of whole clusters with the real roles, or with your own state machine. Faults are drawn
  * from a seed, and checkers outside the roles watch the run.
  */
-export { defineMachine, jsonMachine, type JsonMachineOptions } from "@synod/machines/internal";
+export { defineMachine, jsonMachine, table, type JsonMachineOptions } from "@synod/machines/internal";
 export type { StateMachine } from "@synod/replica";
 export { LockChecker, type HeldLock } from "./check/locks.ts";
 export type { Fault } from "./faults/fault.ts";

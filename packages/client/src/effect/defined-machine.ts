@@ -1,6 +1,7 @@
 /** The client of a defined machine for Effect programs. */
 import type { CallOptions, QueryOf } from "@synod/calls/internal";
 import { CallAborted, InvalidInput, QueueFull, QuotaExceeded, type MachineDefinition } from "@synod/machines/internal";
+import { DuplicateKey, IndexNotReady, RowNotFound } from "@synod/machines/internal";
 import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "@synod/machines/internal";
 import * as Effect from "effect/Effect";
 import type * as Stream from "effect/Stream";
@@ -8,11 +9,13 @@ import { call, isFailure, type Failure, type Reading } from "./call.ts";
 import { streamOf } from "./stream.ts";
 
 const ofAnyMachine = [InvalidInput, CallAborted, QuotaExceeded, QueueFull] as const;
+const ofTables = [DuplicateKey, IndexNotReady, RowNotFound] as const;
 
 /** Errors that the definition does not list are defects. */
 type ErrorOf<Machine extends MachineDefinition> =
   | Failure
   | InstanceType<(typeof ofAnyMachine)[number]>
+  | ([keyof Machine["tables"]] extends [never] ? never : InstanceType<(typeof ofTables)[number]>)
   | InstanceType<Machine["errors"][keyof Machine["errors"]]>;
 
 interface QueryEffect<Input extends readonly unknown[], Answer, Failed> {
@@ -38,7 +41,7 @@ export function effectsOf<Machine extends MachineDefinition>(
   cluster: { clientOf(machine: MachineDefinition): object },
   machine: Machine,
 ): EffectsOf<Machine> {
-  const classes = [...ofAnyMachine, ...Object.values(machine.errors)];
+  const classes = [...ofAnyMachine, ...ofTables, ...Object.values(machine.errors)];
   const isExpected = (failure: unknown): failure is Error =>
     isFailure(failure) || classes.some((each) => failure instanceof each);
   const calls: Readonly<Record<string, QueryOf<[unknown], unknown>>> = Object(cluster.clientOf(machine));
