@@ -1,6 +1,7 @@
 /** The clock, the turns and the bases of an executor. The tests of the client have what programs see. */
 import { defineMachine } from "@synod/machines/internal";
 import { expect, test } from "vitest";
+import { journalSteps } from "./journal-steps.ts";
 import { oneExecutor } from "./one-executor.ts";
 
 const alarms = defineMachine(import.meta, {
@@ -110,11 +111,12 @@ test.each([
   { stop: "after a base", restartsWithin: false },
   { stop: "within a base, and after the next", restartsWithin: true },
 ])("a base is written while commands run, and a new executor has the same state $stop", ({ restartsWithin }) => {
-  const { command, query, items, restart } = oneExecutor(rows);
+  const { command, query, restart } = oneExecutor(rows);
+  const steps = journalSteps();
   const model = newRows();
   let step = 0;
   const runUntil = (isOver: () => boolean): void => {
-    for (items.length = 0; !isOver(); step++) {
+    for (steps.length = 0; !isOver(); step++) {
       command("shuffle", step);
       shuffle(model, step);
     }
@@ -123,15 +125,15 @@ test.each([
     restart();
     expect(query("outline")).toBe(outline(model));
   };
-  runUntil(() => step >= size / 40 && items.at(-3) === "rebased");
+  runUntil(() => step >= size / 40 && steps.at(-1) === "endBase");
   if (restartsWithin) {
-    runUntil(() => items.includes("rebase"));
-    expect(items).not.toContain("rebased");
+    runUntil(() => steps.includes("beginBase"));
+    expect(steps).not.toContain("endBase");
     check();
   }
-  runUntil(() => items.includes("rebased"));
+  runUntil(() => steps.includes("endBase"));
   // A new executor may begin its base before the first command.
-  expect(items.slice(items.lastIndexOf("rebase") + 1).join()).toMatch(/piece.*writes.*piece.*rebased/);
+  expect(steps.slice(steps.lastIndexOf("beginBase") + 1).join()).toMatch(/addPiece.*addWrites.*addPiece.*endBase/);
   check();
 });
 

@@ -2,9 +2,8 @@
 import { askedOnce, encodeCommand, encodeQuery, readOutcome, readQueryReply } from "@synod/machines/internal";
 import type { BuiltInMachine, MachineDefinition } from "@synod/machines/internal";
 import { addressOf } from "@synod/protocol";
-import { numberRead, PartsReader, QueryWriter, ReplyReader, RequestWriter } from "@synod/replica/internal";
+import { numberRead, QueryWriter, ReplyReader, RequestWriter } from "@synod/replica/internal";
 import { ByteReader } from "@synod/wire";
-import { readItems, type ItemKind } from "../src/batches/items.ts";
 import { TestNode, type TestTurn } from "../src/test-node.ts";
 import type { Abort, Read } from "../src/turn.ts";
 
@@ -22,17 +21,11 @@ export function oneExecutor<Figures extends object>(
     { wallClock: () => clocks.wallMs, nowMs: () => clocks.steadyMs },
     Infinity,
   );
-  /** The kinds of all items in its batches. */
-  const items: ItemKind[] = [];
   const turn = (
     requests: readonly Uint8Array[] = [],
     reads: readonly Read[] = [],
     aborts: readonly Abort[] = [],
-  ): TestTurn => {
-    const result = node.turn({ requests, reads, aborts });
-    if (result.batch.length > 0) for (const { kind } of readItems(new PartsReader([result.batch]))) items.push(kind);
-    return result;
-  };
+  ): TestTurn => node.turn({ requests, reads, aborts });
   const read = (name: string, input: unknown, known = askedOnce, sequence = 1, isUrgent = false): Read => {
     const queries = new QueryWriter();
     queries.begin(sequence);
@@ -48,7 +41,7 @@ export function oneExecutor<Figures extends object>(
     return commands.take();
   };
   return {
-    ...{ clocks, items, turn, read, request },
+    ...{ clocks, turn, read, request },
     command: (name: string, input?: unknown): unknown => answerOf(onlyReply(turn([request(name, input)]).replies[0])),
     query: (name: string, input?: unknown): unknown => answersOf(turn([], [read(name, input)]))[0]?.answer,
     /** Moves both clocks, and runs the timers that are due. */

@@ -1,5 +1,6 @@
 import { defineMachine } from "@synod/machines/internal";
 import { expect, test } from "vitest";
+import { journalSteps } from "./journal-steps.ts";
 import { oneExecutor } from "./one-executor.ts";
 
 const shop = defineMachine(import.meta, {
@@ -18,12 +19,13 @@ const shop = defineMachine(import.meta, {
 });
 
 test("a shared object is freed with its last place, also if it refers to itself, and no base is written before", () => {
-  const { command, items } = oneExecutor(shop);
+  const { command } = oneExecutor(shop);
   for (const id of [1, 2, 3]) command("open", id);
+  const steps = journalSteps();
   command("close", 1);
   command("leave");
   command("close", 2);
-  expect(items).not.toContain("rebase");
+  expect(steps).not.toContain("beginBase");
   command("close", 3);
-  expect(items).toContain("rebase");
+  expect(steps).toContain("beginBase");
 });
