@@ -13,6 +13,7 @@ import { writeFigures } from "./page.ts";
 import { placementsBeside } from "./placements.ts";
 import { allProtocols, multicast } from "./protocols.ts";
 import { showProgress } from "./series.ts";
+import { tables } from "./tables.ts";
 import { workflows } from "./workflows.ts";
 
 const { values, positionals } = parseArgs({
@@ -26,6 +27,7 @@ const sections: Readonly<Record<string, () => Promise<readonly string[]>>> = {
   calls,
   placements: () => placementsBeside(values["all-libraries"] === true),
   machines,
+  tables,
   workflows,
   protocols: allProtocols,
   multicast,

@@ -36,6 +36,7 @@ describe("bench", () => {
   test.each([
     { operation: "get", ignored: [], notices: [] },
     { operation: "workflow", ignored: ["--keys", "9"], notices: ["--keys has no effect with --operation workflow"] },
+    { operation: "table", ignored: ["--keys", "9"], notices: [] },
     {
       operation: "command",
       ignored: ["--payload", "100000", "--keys", "9", "--kills", "1"],
@@ -46,7 +47,7 @@ describe("bench", () => {
     async ({ operation, ignored, notices }) => {
       const asked = ["bench", "--operation", operation, "--clients", "8", ...ignored];
       // The machine of `command` has a bundle of its own in the built program.
-      const start = operation === "command" ? run : runBriefly;
+      const start = operation === "command" || operation === "table" ? run : runBriefly;
       const { code, stdout, stderr } = await start([...asked, "--seconds", "1", "--volatile", "--json"]);
       expect([code, linesOf(stderr)]).toEqual([0, notices]);
       expect(JSON.parse(stdout)).toMatchObject({

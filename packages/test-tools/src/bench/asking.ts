@@ -5,9 +5,9 @@ import type { Load } from "./measure.ts";
 
 /**
  * The operations of a store: writes, linearizable reads, reads that accept an older answer, nine reads for each write,
- * transfers in a defined machine, or runs of a workflow. "send" is for protocols whose members send plain messages.
+ * transfers in a machine's `Map` or table, or runs of a workflow. "send" is for protocols whose members send plain messages.
  */
-export const operations = ["put", "get", "stale-get", "mixed", "command", "workflow", "send"] as const;
+export const operations = ["put", "get", "stale-get", "mixed", "command", "table", "workflow", "send"] as const;
 export type Operation = (typeof operations)[number];
 
 export interface ClusterWork extends Load {

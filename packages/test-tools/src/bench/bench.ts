@@ -12,7 +12,7 @@ import { join } from "node:path";
 import type { Reads, Recovery } from "@synod/cli/command-line";
 import { attempt, ProgramError } from "@synod/cli/failure";
 import type { ClusterWork, Operation } from "./asking.ts";
-import { bank } from "./bank.ts";
+import { banks } from "./bank.ts";
 import { CostMeter, type Costs } from "./costs.ts";
 import { startFloor } from "./floor.ts";
 import { newClusterLoad } from "./load.ts";
@@ -117,7 +117,7 @@ export function clusterOptionsOf(settings: ClusterSettings, operation?: Operatio
     ...(quorums === undefined ? {} : { quorums }),
     ...(recovery === undefined ? {} : { recovery }),
     ...(reads === undefined ? {} : { reads }),
-    ...(operation === "command" ? { machines: [bank] } : {}),
+    ...(operation === "command" || operation === "table" ? { machines: [banks[operation]] } : {}),
   };
   return { protocol, nodes, placement, paths, signatures, ...chosen };
 }

@@ -57,13 +57,13 @@ export const benchCommand = Command.make(
     ),
     operation: Flag.Literals("operation", operations).pipe(
       Flag.withDescription(
-        "What the clients do: put (the default), get, stale-get (a get up to a second old), mixed (nine gets for each put), command (a transfer between two accounts of a defineMachine), workflow (a run of three empty steps), or send (messages to all members of derecho)",
+        "What the clients do: put (the default), get, stale-get (a get up to a second old), mixed (nine gets for each put), command (a transfer between two accounts of a defineMachine), table (the same between two rows of a table), workflow (a run of three empty steps), or send (messages to all members of derecho)",
       ),
       Flag.withDefault("put"),
     ),
     keys: wholeNumber("keys", 1, 10_000_000).pipe(
       Flag.withDescription(
-        "How many keys the store has before the measurement. Default: one for each client. With --operation command: how many accounts, by default 10000",
+        "How many keys the store has before the measurement. Default: one for each client. With --operation command or table: how many accounts, by default 10000",
       ),
       Flag.optional,
     ),
@@ -128,7 +128,8 @@ export const benchCommand = Command.make(
           `${flags.protocol} has no key-value store, which --operation and --keys need; use a protocol such as multi`,
         );
       }
-      if ((operation === "command" || operation === "workflow") && !runsMachines)
+      const hasAccounts = operation === "command" || operation === "table";
+      if ((hasAccounts || operation === "workflow") && !runsMachines)
         return yield* refuse(
           `${flags.protocol} runs no machines, which --operation ${operation} needs; use multi or cheap`,
         );
@@ -137,12 +138,13 @@ export const benchCommand = Command.make(
         const flag = isEtcd ? "--etcd" : "--networked";
         return yield* refuse(`${flag} always measures three nodes of multi: leave out --protocol and --nodes`);
       }
-      const isTransfer = operation === "command" && !isApart;
+      const isTransfer = hasAccounts && !isApart;
       const warnings = ignoredFlags({
         etcd: isEtcd,
         networked: isNetworked,
         commands: Option.isSome(commands),
-        "operation command": isTransfer,
+        "operation command": isTransfer && operation === "command",
+        "operation table": isTransfer && operation === "table",
         "operation workflow": operation === "workflow",
         operation: operation !== "put",
         quorums: Option.isSome(flags.quorums),

@@ -8,6 +8,7 @@ const unusedWith = {
   networked: [...ofCluster, ...ofLoad, "clients"],
   commands: ["volatile"],
   "operation command": ["payload"],
+  "operation table": ["payload"],
   "operation workflow": ["keys"],
 } as const;
 
@@ -21,7 +22,9 @@ export function ignoredFlags(given: Given): readonly string[] {
   const apart = (["etcd", "networked"] as const).find((name) => given[name]);
   const chosen = apart
     ? [apart]
-    : (["commands", "operation command", "operation workflow"] as const).filter((name) => given[name]);
+    : (["commands", "operation command", "operation table", "operation workflow"] as const).filter(
+        (name) => given[name],
+      );
   const warnings = chosen.flatMap((name) =>
     unusedWith[name].filter((flag) => given[flag]).map((flag) => `--${flag} has no effect with --${name}`),
   );

@@ -2,11 +2,11 @@
 import type { KeyValueClient } from "@synod/client";
 import type { Cluster } from "@synod/cluster";
 import { patient, type Ask, type Asking, type ClusterWork, type Operation } from "./asking.ts";
-import { bank } from "./bank.ts";
+import { banks } from "./bank.ts";
 
 export function askingStore(cluster: Cluster, work: ClusterWork, value: string): Asking {
   const { clients, operation, keys: keyCount, senders } = work;
-  if (operation === "command") return transferring(cluster, keyCount);
+  if (operation === "command" || operation === "table") return transferring(cluster, operation, keyCount);
   if (operation === "workflow") return running(cluster, clients, value);
   if (operation === "send") return sending(cluster, value, senders);
   const client = cluster.client();
@@ -23,8 +23,8 @@ export function askingStore(cluster: Cluster, work: ClusterWork, value: string):
 }
 
 /** Each command moves a cent between two random accounts. */
-function transferring(cluster: Cluster, accounts = 10_000): Asking {
-  const client = cluster.clientOf(bank);
+function transferring(cluster: Cluster, bank: keyof typeof banks, accounts = 10_000): Asking {
+  const client = bank === "table" ? cluster.clientOf(banks.table) : cluster.clientOf(banks.command);
   const anyAccount = (): number => Math.floor(Math.random() * accounts);
   const openedAtOnce = 5000;
   return {
@@ -63,7 +63,7 @@ const mixedReads = 9;
 
 function asks(
   client: KeyValueClient,
-  operation: Exclude<Operation, "command" | "workflow" | "send">,
+  operation: Exclude<Operation, "command" | "table" | "workflow" | "send">,
   keys: readonly string[],
   put: Ask,
 ): Ask {
