@@ -64,7 +64,8 @@ export class ReplicaRows {
   add(block: Uint8Array): void {
     const stored = this.store.position;
     this.position = positionOf(block);
-    if (this.#hasEnded || this.position.number < stored.number) return;
+    // Also after a failure: until the replica has stopped, a copy or a feed must not lack blocks.
+    if (this.position.number < stored.number) return;
     if (this.position.number === stored.number) {
       if (!isSamePosition(this.position, stored)) this.fail(new RowsDamaged("the stored rows belong to another log"));
       return;
@@ -75,7 +76,7 @@ export class ReplicaRows {
 
   /** Called between slots. Without a clock, only the size makes a commit due. */
   commitIfDue(nowMs = 0): void {
-    if (this.#waiting.length === 0) return;
+    if (this.#waiting.length === 0 || this.#hasEnded) return;
     const { commitMs, commitBytes } = this.#limits;
     this.#waitsSinceMs ??= nowMs;
     const isDue = this.store.place === undefined || nowMs >= this.#waitsSinceMs + commitMs;
