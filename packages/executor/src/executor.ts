@@ -62,6 +62,7 @@ export class Executor<BuiltInFigures extends object = object> {
     const invocations = new Invocations(host, notify);
     const rows = new Rows(host.openRows ?? noStore, host.cacheBytes);
     const machines = new Machines(builtIn, code, invocations, rows, this.#batch, notify);
+    machines.catalog.passRows = host.passRows;
     const commands = new Commands(machines, clock, host.random);
     const quota = new Quota(machines, host.heapBytes);
     this.#host = host;

@@ -49,11 +49,12 @@ export class TableWork {
     if (names.length === 0 && !catalog.hasDropped && this.summaries.size === 0) return Infinity;
     const startMs = nowMs();
     const endBytes = rows.dirtyBytes + sliceBytes;
+    const maxRows = catalog.passRows ?? sliceRows;
     let count = 0;
     let isOver = false;
     // Each turn does something, however late it is.
     const hasTime = (): boolean =>
-      !(isOver ||= count++ > 0 && (count > sliceRows || rows.dirtyBytes > endBytes || nowMs() > startMs + sliceMs));
+      !(isOver ||= count++ > 0 && (count > maxRows || rows.dirtyBytes > endBytes || nowMs() > startMs + sliceMs));
     for (const machine of names) {
       for (const { name, pass } of catalog.tablesOf(machine)) {
         const running = pass && machines.find({ machine, version: 0 });

@@ -79,6 +79,8 @@ export interface ExecutorHost {
   readonly cacheBytes?: number | undefined;
   /** In place of the size of a piece of a new base, and of the fewest writes that are worth one. */
   readonly pieceBytes?: number | undefined;
+  /** In place of the number of rows that a pass takes at once. */
+  readonly passRows?: number | undefined;
   /** Called before each invocation, and with the kind 0 after it. */
   readonly enter: (kind: number, first: number, second: number) => void;
 }

@@ -1,9 +1,9 @@
-/** Gives some runs of Multi-Paxos to queues and schedules, to machines, or to a full quota. In the others, a lock may be a semaphore. */
+/** Gives some runs of Multi-Paxos to queues and schedules, to machines, to a table, or to a full quota. In the others, a lock may be a semaphore. */
 import { jobCast } from "./jobs/job-cast.ts";
 import { fullStoreCast, type FullStoreParts } from "./protocols/multi/full-store.ts";
 import { newMultiProtocol, type MultiProtocol } from "./protocols/multi/multi.ts";
 import type { HostingParts } from "./machines/hosting.ts";
-import { fullMachinesCast, machineCast } from "./machines/machine-cast.ts";
+import { fullMachinesCast, machineCast, tableCast } from "./machines/machine-cast.ts";
 
 /** The probability of jobs, if nothing else was drawn or asked for that their clients would replace. */
 const jobsChance = 1 / 5;
@@ -12,6 +12,7 @@ const machinesChance = 1 / 8;
 /** The probability of a full store, on that condition. */
 const fullStoreChance = 1 / 12;
 const fullMachinesChance = 1 / 12;
+const tablesChance = 1 / 5;
 
 const situations = {
   "batches-undone": "an executor loses its epoch before its batches are chosen",
@@ -21,6 +22,7 @@ const situations = {
   "rows-ahead": "after a restart, the stored rows are ahead of their replica",
   "rows-cut": "a crash or damage takes the last commits of rows",
   "rows-imported": "the rows of a snapshot replace the stored ones",
+  "indexes-awaited": "a call needs an index that is still being filled",
   "executors-ended": "an executor ends during a turn",
   "machine-migrate": "a node with newer code migrates a machine",
   "machine-reads-stale": "an executor that is not in charge answers a query",
@@ -49,6 +51,7 @@ export function newHostedProtocol(parts: Partial<HostingParts & FullStoreParts> 
       if (randomness.stream("executors").chance(machinesChance)) return machineCast(setting, parts);
       if (randomness.stream("full-store").chance(fullStoreChance)) return fullStoreCast(setting, parts);
       if (randomness.stream("full-machines").chance(fullMachinesChance)) return fullMachinesCast(setting, parts);
+      if (randomness.stream("tables").chance(tablesChance)) return tableCast(setting, parts);
       return protocol.cast(setting);
     },
   };

@@ -52,6 +52,8 @@ export class Catalog {
   readonly rows: Rows;
   /** False if nothing is left to delete. */
   hasDropped = false;
+  /** See `ExecutorHost.passRows`. */
+  passRows: number | undefined;
   readonly #onChange: (machine: string) => void;
   readonly #machines = new Map<string, { readonly text: string; readonly tables: readonly TableRecord[] }>();
 

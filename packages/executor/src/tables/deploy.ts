@@ -47,7 +47,7 @@ export function deploy(catalog: Catalog, code: MachineDefinition, notify: (notic
     const old = withRows.find((each) => each.name === name);
     const record =
       old === undefined ? created(catalog, code, name, definition) : changed(catalog, code, old, definition);
-    return withFirstRows(new StoredTable(rows, record, code), notify);
+    return withFirstRows(new StoredTable(rows, record, code), catalog.passRows ?? firstRows, notify);
   });
   catalog.save(code.name, records);
   return new Map(records.map((record) => [record.name, new StoredTable(rows, record, code)]));
@@ -105,12 +105,12 @@ function changed(
   return { ...old, indexes, steps: [...old.steps, ...added], pass };
 }
 
-function withFirstRows(table: StoredTable, notify: (notice: string) => void): TableRecord {
+function withFirstRows(table: StoredTable, count: number, notify: (notice: string) => void): TableRecord {
   const { pass } = table.record;
   // A pass that an earlier deploy has begun must not stop this one, which may bring the command that repairs a row.
   if (pass?.next !== "") return table.record;
   const endBytes = table.rows.dirtyBytes + firstBytes;
-  let left = firstRows;
+  let left = count;
   const hasTime = (): boolean => left-- > 0 && table.rows.dirtyBytes < endBytes;
   const record = continuePass(table, pass, { hasTime, convert: (_key, work) => work(), notify });
   if (record.pass?.obstacle !== undefined) throw new TypeError(record.pass.obstacle);

@@ -10,6 +10,7 @@ import { Aborts } from "./aborts.ts";
 import { audit, bank, bankCalls, banks } from "./bank.ts";
 import { checkOrder, machineWorkload, type NextCall } from "./calls.ts";
 import { awaitingTimers, upgradeOf } from "./course.ts";
+import { depot, depotCalls, depots } from "./depot.ts";
 import { Depositions } from "./depositions.ts";
 import { Executions } from "./executions.ts";
 import { hostingCast, type HostingCast, type HostingParts } from "./hosting.ts";
@@ -23,8 +24,8 @@ interface Program<Machine extends MachineDefinition> {
   readonly machine: Machine;
   /** The versions of that machine, in the order in which nodes get them. */
   readonly versions: readonly MachineDefinition[];
-  /** The machine that its commands call. */
-  readonly called: MachineDefinition;
+  /** The machines that its commands call. */
+  readonly called: readonly MachineDefinition[];
   readonly calls: NextCall<Machine>;
   /** The query to which clients subscribe. */
   readonly query: string;
@@ -34,16 +35,24 @@ interface Program<Machine extends MachineDefinition> {
 
 /** @param parts parts that replace the real ones */
 export function machineCast(setting: Setting, parts: Partial<HostingParts> = {}): HostingCast {
-  const randomness = setting.randomness.stream("versions");
-  const versions = randomness
-    .sample(banks, randomness.pick([1, 2, 3, 3]))
-    .toSorted((one, other) => one.version - other.version);
   return castOf(setting, parts, {
     machine: bank,
-    versions,
-    called: audit,
+    versions: drawVersions(setting, banks),
+    called: [audit],
     calls: bankCalls,
     query: "balances",
+    newStore,
+  });
+}
+
+/** The machine has a table, whose indexes change with its versions. */
+export function tableCast(setting: Setting, parts: Partial<HostingParts> = {}): HostingCast {
+  return castOf(setting, parts, {
+    machine: depot,
+    versions: drawVersions(setting, depots),
+    called: [],
+    calls: depotCalls,
+    query: "counts",
     newStore,
   });
 }
@@ -53,7 +62,7 @@ export function fullMachinesCast(setting: Setting, parts: Partial<HostingParts> 
   const cast = castOf(setting, parts, {
     machine: shelf,
     versions: [shelf],
-    called: counter,
+    called: [counter],
     calls: shelfCalls,
     query: "lengths",
     quota: shelfQuota(setting.report, setting.reached),
@@ -66,6 +75,11 @@ export function fullMachinesCast(setting: Setting, parts: Partial<HostingParts> 
   });
   const restarts = restartsAfter("machines-full-again", setting.randomness.stream("full-restarts"));
   return { ...cast, aimedFaults: [...(cast.aimedFaults ?? []), ...restarts] };
+}
+
+function drawVersions(setting: Setting, all: readonly MachineDefinition[]): readonly MachineDefinition[] {
+  const randomness = setting.randomness.stream("versions");
+  return randomness.sample(all, randomness.pick([1, 2, 3, 3])).toSorted((one, other) => one.version - other.version);
 }
 
 function castOf<Machine extends MachineDefinition>(
@@ -106,7 +120,7 @@ function castOf<Machine extends MachineDefinition>(
       codeOf(node) {
         const code = versions[upgrades.filter((upgrade) => upgrade.isUpgraded(node)).length] ?? machine;
         newest = Math.max(newest, code.version);
-        return [program.called, code];
+        return [...program.called, code];
       },
       checkedBy: ({ consensus }) => (members = () => consensus.members.members),
       failed: (node, { message }) => report("replicas", `node ${node} raises an alarm: ${message}`),

@@ -3,7 +3,8 @@
  * and the random numbers of each call from the run that was chosen. Answers, timers and the rows must equal its own.
  */
 import { invocationKind } from "@synod/executor/internal";
-import { readCallName, readOutcome, readyQuery, QuotaExceeded } from "@synod/machines/internal";
+import { DuplicateKey, IndexNotReady, QuotaExceeded, RowNotFound } from "@synod/machines/internal";
+import { readCallName, readOutcome, readyQuery } from "@synod/machines/internal";
 import type { CallName, MachineDefinition } from "@synod/machines/internal";
 import { messageOf, utf8 } from "@synod/replica/internal";
 import { readValue as readPlainData, writeExact as writePlainData } from "@synod/values/internal";
@@ -80,6 +81,7 @@ export class Model implements Judge {
     const outcome = answer.remaining === 0 ? this.#known.get(id) : outcomeIn(answer);
     if (outcome !== undefined) this.#known.set(id, outcome);
     this.#requireVersion(machines, call);
+    if (this.#waitsForIndex(machines, call, outcome)) return;
     this.#compare(
       `the query ${call.shown}`,
       outcome,
@@ -128,6 +130,7 @@ export class Model implements Judge {
     this.#reached.count("machine-command");
     this.#requireVersion(this.#machines, call);
     const before = this.#machines;
+    if (this.#waitsForIndex(before, call, outcomeIn(new ByteReader(reply)))) return;
     const expected = outcomeOf(() => this.#change(before, call));
     const outcome = readOutcome(new ByteReader(reply));
     const isRefused = this.#quota !== undefined && "error" in outcome && outcome.error instanceof QuotaExceeded;
@@ -181,6 +184,14 @@ export class Model implements Judge {
     return answer;
   }
 
+  /** After a deploy, a call may fail until an index is filled. The subscribers show that this ends. */
+  #waitsForIndex(machines: PlainMachines, { machine }: CallName, outcome: Outcome | undefined): boolean {
+    const isDeployed = (machines.get(machine)?.code.version ?? 0) > 1;
+    const waits = isDeployed && outcome !== undefined && "error" in outcome && outcome.error === "IndexNotReady";
+    if (waits) this.#reached.count("indexes-awaited");
+    return waits;
+  }
+
   #requireVersion(machines: PlainMachines, { machine, name, version }: CallName): void {
     const present = machines.get(machine)?.code.version ?? 0;
     if (present < version)
@@ -208,15 +219,21 @@ function readCall(reader: ByteReader): CallName & { readonly input: unknown; rea
 
 function outcomeIn(reply: ByteReader): Outcome {
   const outcome = readOutcome(reply);
-  return "error" in outcome ? { error: messageOf(outcome.error) } : outcome;
+  return "error" in outcome ? { error: textOf(outcome.error) } : outcome;
 }
 
 function outcomeOf(call: () => unknown): Outcome {
   try {
     return { answer: call() };
   } catch (failure) {
-    return { error: messageOf(failure) };
+    return { error: textOf(failure) };
   }
+}
+
+/** The model does not know the words of tables. */
+function textOf(error: unknown): string {
+  const isOfTable = error instanceof DuplicateKey || error instanceof RowNotFound || error instanceof IndexNotReady;
+  return isOfTable ? error.name : messageOf(error);
 }
 
 function bytesOf(value: unknown): Uint8Array {

@@ -2,10 +2,12 @@
 import type { Roots } from "@synod/executor/internal";
 import { newJob, queues } from "@synod/jobs/internal";
 import type { CommandContext, MachineDefinition, NewJobOptions } from "@synod/machines/internal";
+import { convertedRows, plainTable, type PlainRows } from "./plain-table.ts";
 
 export interface PlainMachine {
   readonly code: MachineDefinition;
   readonly roots: Roots;
+  readonly tables: Readonly<Record<string, PlainRows>>;
 }
 
 /** Machines by name. They are never changed, so a model can keep all earlier ones. */
@@ -22,8 +24,13 @@ export interface PlainCall {
 export function begun(machines: PlainMachines, code: MachineDefinition): PlainMachines {
   const old = machines.get(code.name);
   const [state, timers] = structuredClone(old?.roots) ?? [code.initial(), { last: 0, byId: new Map() }];
+  const tables = Object.entries(code.tables).map(([name, table]) => [
+    name,
+    convertedRows(old?.tables[name] ?? new Map(), old?.code.version ?? 0, table),
+  ]);
   return new Map(machines).set(code.name, {
     code,
+    tables: Object.fromEntries(tables),
     roots: [old ? migrated(state, old.code.version, code) : Object(state), timers],
   });
 }
@@ -36,23 +43,23 @@ function migrated(old: unknown, oldVersion: number, code: MachineDefinition): ob
   let state = old;
   let from = oldVersion;
   for (const { migrate, version } of steps) {
-    state = migrate?.(state as never, from) ?? state;
+    state = migrate?.(state as never, from, undefined as never) ?? state;
     from = version;
   }
   return Object(state);
 }
 
 export function withoutTimer(machines: PlainMachines, machine: string, id: number): PlainMachines {
-  const { code, roots } = machineOf(machines, machine);
+  const { code, roots, tables } = machineOf(machines, machine);
   const byId = new Map(roots[1].byId);
   byId.delete(id);
-  return new Map(machines).set(machine, { code, roots: [roots[0], { ...roots[1], byId }] });
+  return new Map(machines).set(machine, { code, tables, roots: [roots[0], { ...roots[1], byId }] });
 }
 
 /** Throws what the query throws. */
 export function queried(machines: PlainMachines, { machine, name, input, now }: PlainCall): unknown {
-  const { code, roots } = machineOf(machines, machine);
-  return code.queries[name]?.(roots[0] as never, input as never, { now } as never);
+  const found = machineOf(machines, machine);
+  return found.code.queries[name]?.(stateOf(found) as never, input as never, { now } as never);
 }
 
 /** Throws what the command throws. It must not call its own machine, and its random numbers are those of `Math.random`. */
@@ -60,9 +67,9 @@ export function commanded(
   before: PlainMachines,
   { machine, name, input, now }: PlainCall,
 ): { readonly machines: PlainMachines; readonly answer: unknown } {
-  const { code, roots: old } = machineOf(before, machine);
-  const roots = structuredClone(old);
-  const [state, timers] = roots;
+  const { code, ...old } = machineOf(before, machine);
+  const changed = { code, ...structuredClone(old) };
+  const [, timers] = changed.roots;
   let machines = before;
   const call = (other: MachineDefinition, command: string, value: unknown): unknown => {
     const inner = commanded(machines, { machine: other.name, name: command, input: structuredClone(value), now });
@@ -91,8 +98,19 @@ export function commanded(
       }),
     }),
   };
-  const answer = code.commands[name]?.(state as never, structuredClone(input) as never, context as never);
-  return { machines: new Map(machines).set(machine, { code, roots }), answer };
+  const answer = code.commands[name]?.(stateOf(changed) as never, structuredClone(input) as never, context as never);
+  return { machines: new Map(machines).set(machine, changed), answer };
+}
+
+/** The objects, with the tables as further members. */
+function stateOf({ code, roots: [state], tables }: PlainMachine): object {
+  if (Object.keys(tables).length === 0) return state;
+  return new Proxy(state, {
+    get(objects, name: string) {
+      const [table, rows] = [code.tables[name], tables[name]];
+      return table && rows ? plainTable(name, table, rows) : Reflect.get(objects, name);
+    },
+  });
 }
 
 function byCommand({ commands }: MachineDefinition, call: (name: string, input: unknown) => unknown): object {

@@ -54,6 +54,10 @@ const invocationsMs = [0, 0, 0.1, 4];
 const delaysMs = [0.1, 0.1, 0.1, 2, 2, 20];
 /** With the smallest, the cache has one row. */
 const cachesBytes = [1, 2000, 1_000_000];
+/** Small, so that calls come while an index is being filled. */
+const passRows = [1, 3, 1000];
+/** These invocations change nothing that a caller can see. */
+const unlisted: ReadonlySet<number | undefined> = new Set([invocationKind.query, invocationKind.conversion]);
 
 export class SimulatedExecutor implements ExecutorLink {
   code: readonly Need[];
@@ -109,6 +113,7 @@ export class SimulatedExecutor implements ExecutorLink {
         random: this.#random,
         heapBytes: Infinity,
         pieceBytes,
+        passRows: randomness.pick(passRows),
         openRows: () => rows,
         cacheBytes: randomness.pick(cachesBytes),
         enter: (...invocation) => this.#enter(invocation),
@@ -127,7 +132,7 @@ export class SimulatedExecutor implements ExecutorLink {
     const [kind, first] = invocation;
     if (kind === invocationKind.none || this.#open.length > 1) {
       const run = this.#open.pop();
-      if (run !== undefined && run.invocation?.[0] !== invocationKind.query) this.#runs.push(run);
+      if (run !== undefined && !unlisted.has(run.invocation?.[0])) this.#runs.push(run);
       return;
     }
     this.#spentMs += this.#invocationMs;
