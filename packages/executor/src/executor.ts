@@ -16,6 +16,7 @@ import { isCommand, readRequest, Requests } from "./requests.ts";
 import { Invocations } from "./invocations.ts";
 import { Rows } from "./rows.ts";
 import { TableWork } from "./table-work.ts";
+import { copyTables, type TablesCopy } from "./tables/copies.ts";
 import type { ExecutorHost, Turn, TurnResult } from "./turn.ts";
 
 /** Requests, reads and timers each get this long in a turn, so none keeps the others waiting. */
@@ -96,6 +97,12 @@ export class Executor<BuiltInFigures extends object = object> {
     const machines = machineFigures(this.#machines, this.#invocations.takeUsage(), this.#tableWork.summaries);
     const added = builtInFigures(this.#machines, this.#clock.read()) as BuiltInFigures;
     return { epoch: this.#epoch, machines, ...added };
+  }
+
+  /** For tests, within a turn: the tables of all machines that have some. */
+  copyTables(): ReadonlyMap<string, TablesCopy> {
+    const { catalog } = this.#machines;
+    return new Map(catalog.machines.map((machine) => [machine, copyTables(catalog, machine)]));
   }
 
   /** If this throws, the executor cannot go on. */

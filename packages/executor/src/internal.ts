@@ -23,6 +23,7 @@ export { Journal } from "./journal.ts";
 export { Rows } from "./rows.ts";
 export { Machine, type Roots } from "./machine.ts";
 export type { FailedBegin } from "./machines.ts";
+export type { TablesCopy } from "./tables/copies.ts";
 export type { IndexSummary, TableSummary } from "./tables/summaries.ts";
 export { TestNode, type TestTurn } from "./test-node.ts";
 export { commandInvocation, invocationKind, type Abort, type Invocation, type Turn, type TurnResult } from "./turn.ts";

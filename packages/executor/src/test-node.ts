@@ -1,14 +1,18 @@
 /** For unit tests: an executor that is always in charge, in the caller's thread. Each of its batches is chosen at once. */
 import type { BuiltInMachine, MachineDefinition, Need } from "@synod/machines/internal";
-import { MemoryRows, ReplicaRows } from "@synod/rows/internal";
+import { MemoryRows, ReplicaRows, type RowStore } from "@synod/rows/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { Executor } from "./executor.ts";
 import { encodeClaim, encodePart, MachineData } from "./batches/machine-data.ts";
 import type { ExecutorHost, Turn, TurnResult } from "./turn.ts";
 
-const place = "memory";
-
 type Clocks = Pick<ExecutorHost, "wallClock" | "nowMs">;
+
+export interface TestRows {
+  /** It must have a `place`. By default, the rows are in memory. */
+  readonly store?: RowStore;
+  readonly cacheBytes?: number;
+}
 
 export interface TestTurn extends TurnResult {
   /** One for each request that it has taken. */
@@ -16,7 +20,8 @@ export interface TestTurn extends TurnResult {
 }
 
 export class TestNode<BuiltInFigures extends object = object> {
-  readonly data = new MachineData(new ReplicaRows(new MemoryRows(place)));
+  readonly data: MachineData;
+  readonly #cacheBytes: number | undefined;
   readonly #builtIn: readonly BuiltInMachine<BuiltInFigures>[];
   readonly #clocks: Clocks;
   readonly #quotaBytes: number;
@@ -31,7 +36,10 @@ export class TestNode<BuiltInFigures extends object = object> {
     machines: readonly MachineDefinition[],
     clocks: Clocks,
     quotaBytes: number,
+    { store = new MemoryRows("memory"), cacheBytes }: TestRows = {},
   ) {
+    this.data = new MachineData(new ReplicaRows(store));
+    this.#cacheBytes = cacheBytes;
     this.#builtIn = builtIn;
     this.#clocks = clocks;
     this.#quotaBytes = quotaBytes;
@@ -48,7 +56,11 @@ export class TestNode<BuiltInFigures extends object = object> {
     this.#isFresh = true;
   }
 
-  turn({ requests, reads, aborts = [] }: Pick<Turn, "requests" | "reads"> & Partial<Pick<Turn, "aborts">>): TestTurn {
+  /** @param isChosen false drops the batch, so that the executor must forget it */
+  turn(
+    { requests, reads, aborts = [] }: Pick<Turn, "requests" | "reads"> & Partial<Pick<Turn, "aborts">>,
+    isChosen = true,
+  ): TestTurn {
     const data = this.data;
     const isFresh = this.#isFresh;
     const { epoch } = data;
@@ -57,16 +69,16 @@ export class TestNode<BuiltInFigures extends object = object> {
       epoch,
       quotaBytes: this.#quotaBytes,
       rowLimitBytes: this.#quotaBytes,
-      place,
+      place: data.rows.store.place,
       unmet: this.#unmet,
       aborts,
     };
     const result = this.#executor.turn({ ...feed, ...terms, requests, reads });
     const { batch: bytes, lacks } = result;
-    this.#isFresh = false;
+    this.#isFresh = !isChosen;
     this.#unmet.push(...lacks);
     const part = { epoch, number: data.parts + 1, isLast: true, bytes };
-    if (bytes.length > 0) this.#apply((command) => encodePart(command, part));
+    if (bytes.length > 0 && isChosen) this.#apply((command) => encodePart(command, part));
     // Like a real store, this one lags behind by some turns.
     data.rows.commitIfDue(100 * this.#turns++);
     const replies = data.takeReplies().map(({ reply }) => reply);
@@ -80,6 +92,7 @@ export class TestNode<BuiltInFigures extends object = object> {
       random: Math.random,
       heapBytes: Infinity,
       openRows: () => this.data.rows.store,
+      cacheBytes: this.#cacheBytes,
       enter: () => undefined,
     });
   }

@@ -1,10 +1,17 @@
 /** One machine in an executor, with synchronous calls. The test sets the time. */
-import { askedOnce, encodeCommand, encodeQuery, readOutcome, readQueryReply } from "@synod/machines/internal";
+import {
+  askedOnce,
+  encodeCommand,
+  encodeQuery,
+  encodeRemoval,
+  readOutcome,
+  readQueryReply,
+} from "@synod/machines/internal";
 import type { BuiltInMachine, MachineDefinition } from "@synod/machines/internal";
 import { addressOf } from "@synod/protocol";
 import { numberRead, QueryWriter, ReplyReader, RequestWriter } from "@synod/replica/internal";
 import { ByteReader } from "@synod/wire";
-import { TestNode, type TestTurn } from "../src/test-node.ts";
+import { TestNode, type TestRows, type TestTurn } from "../src/test-node.ts";
 import type { Abort, Read } from "../src/turn.ts";
 
 const client = addressOf("client", 7);
@@ -12,24 +19,42 @@ const client = addressOf("client", 7);
 export function oneExecutor<Figures extends object>(
   definition: MachineDefinition,
   builtIn: readonly BuiltInMachine<Figures>[] = [],
+  { quotaBytes = Infinity, ...rows }: TestRows & { readonly quotaBytes?: number } = {},
 ) {
-  const { name: machine, version } = definition;
+  const { name: machine } = definition;
+  let { version } = definition;
   const clocks = { wallMs: 0, steadyMs: 0 };
   const node = new TestNode(
     builtIn,
     [definition],
     { wallClock: () => clocks.wallMs, nowMs: () => clocks.steadyMs },
-    Infinity,
+    quotaBytes,
+    rows,
   );
+  const notices: string[] = [];
   const turn = (
     requests: readonly Uint8Array[] = [],
     reads: readonly Read[] = [],
     aborts: readonly Abort[] = [],
-  ): TestTurn => node.turn({ requests, reads, aborts });
-  const read = (name: string, input: unknown, known = askedOnce, sequence = 1, isUrgent = false): Read => {
+  ): TestTurn => {
+    const result = node.turn({ requests, reads, aborts });
+    notices.push(...result.notices);
+    // The next turn knows that no node has the code, and refuses the calls.
+    return result.lacks.length > 0 && result.requests < requests.length
+      ? turn(requests, reads, aborts)
+      : result;
+  };
+  const read = (
+    name: string,
+    input: unknown,
+    known = askedOnce,
+    sequence = 1,
+    isUrgent = false,
+    to = machine,
+  ): Read => {
     const queries = new QueryWriter();
     queries.begin(sequence);
-    queries.add((writer) => encodeQuery(writer, { machine, version, name, input }, known));
+    queries.add((writer) => encodeQuery(writer, { machine: to, version, name, input }, known));
     const query = queries.take();
     numberRead(query, sequence, isUrgent);
     return { client, query };
@@ -41,9 +66,17 @@ export function oneExecutor<Figures extends object>(
     return commands.take();
   };
   return {
-    ...{ clocks, turn, read, request },
+    ...{ definition, node, notices, clocks, turn, read, request },
     command: (name: string, input?: unknown): unknown => answerOf(onlyReply(turn([request(name, input)]).replies[0])),
     query: (name: string, input?: unknown): unknown => answersOf(turn([], [read(name, input)]))[0]?.answer,
+    inspect: (name: string, input?: unknown): unknown =>
+      answersOf(turn([], [read(name, input, askedOnce, 1, false, "")]))[0]?.answer,
+    removal(): Uint8Array {
+      const commands = new RequestWriter();
+      commands.begin({ client, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 });
+      commands.add((writer) => encodeRemoval(writer, machine));
+      return commands.take();
+    },
     /** Moves both clocks, and runs the timers that are due. */
     setTime(nowMs: number): void {
       clocks.wallMs = clocks.steadyMs = nowMs;
@@ -51,8 +84,11 @@ export function oneExecutor<Figures extends object>(
     },
     takeFigures: () => node.executor.takeFigures(),
     timers: () => node.data.summaryOf(machine)?.timers,
-    /** Continues with a new executor that has only the journals. */
-    restart: () => node.restart([definition]),
+    /** Continues with a new executor that has only the rows, and perhaps other code. */
+    restart(next = definition, ...others: readonly MachineDefinition[]): void {
+      ({ version } = definition = next);
+      node.restart([next, ...others]);
+    },
   };
 }
 

@@ -115,6 +115,8 @@ export interface MachineDefinition<
 /** Without `migrate`, the next version gets the old state as it is. */
 type NeededMigration<OldState, State> = [OldState] extends [State] ? unknown : { readonly migrate: unknown };
 
+type NeededInitial<Tables> = [keyof Tables] extends [never] ? { readonly initial: unknown } : unknown;
+
 type Nothing = Record<never, never>;
 
 /**
@@ -151,7 +153,7 @@ export function defineMachine<
   options: MachineOptions<State, Commands, Queries, Inputs, Errors, OldState, Tables> & {
     readonly commands: Readonly<Record<CommandName, unknown>>;
     readonly queries?: Functions<QueryState<State, NoInfer<Tables>>, NoInfer<Inputs>, [context: QueryContext]>;
-  } & NoInfer<NeededMigration<OldState, State> & FittingTimers<Commands, Inputs>>,
+  } & NoInfer<NeededInitial<Tables> & NeededMigration<OldState, State> & FittingTimers<Commands, Inputs>>,
 ): NoInfer<MachineDefinition<State, Commands, Queries, Inputs, Errors, Tables>> {
   if (options === undefined) throw new TypeError("defineMachine: expected import.meta, and then the options");
   const { name, version, commands, queries = {}, inputs = {}, errors = {}, previous, migrate } = options;

@@ -161,7 +161,7 @@ export type Table<Definition> =
 
 export type TablesOf<Tables> = { readonly [Name in keyof Tables]: Table<Tables[Name]> };
 
-export type CommandState<State, Tables> = [keyof Tables] extends [never] ? State : State & TablesOf<Tables>;
+export type CommandState<State, Tables> = [keyof Tables] extends [never] ? State : NoInfer<State> & TablesOf<Tables>;
 export type QueryState<State, Tables> = [keyof Tables] extends [never]
   ? State
-  : State & { readonly [Name in keyof Tables]: ReadonlyTable<Tables[Name]> };
+  : NoInfer<State> & { readonly [Name in keyof Tables]: ReadonlyTable<Tables[Name]> };

@@ -6,6 +6,13 @@ const optionNames = ["key", "indexes", "unique", "migrate"];
 /** An index is a property of its table. */
 const methodNames = ["get", "insert", "put", "update", "delete", "page", "rows", "count"];
 
+/** Without the condition, TypeScript would infer the tables of a machine only after its commands. */
+export type TableOfType<Row> = [Row] extends [object]
+  ? <const Options extends TableOptions<Row>>(
+      options: Options & NoInfer<FittingConversions<Row, Options>>,
+    ) => TableDefinition<Row, Row, Omit<Options, "migrate">>
+  : never;
+
 /**
  * Defines a table, for the option `tables` of `defineMachine`. Its rows are on disk, and need not fit into memory. The schema checks
  * each row that is written, and its output is stored.
@@ -21,9 +28,7 @@ export function table<Input, Row extends object, const Options extends TableOpti
   options: Options & NoInfer<FittingConversions<Row, Options>>,
 ): TableDefinition<Row, Input, Omit<Options, "migrate">>;
 /** With only a type. TypeScript infers the names of the key and the indexes only in a second call. */
-export function table<Row extends object>(): <const Options extends TableOptions<Row>>(
-  options: Options & NoInfer<FittingConversions<Row, Options>>,
-) => TableDefinition<Row, Row, Omit<Options, "migrate">>;
+export function table<Row extends object>(): TableOfType<Row>;
 /** With only a type, one field as the key, and no indexes. */
 export function table<Row extends object>(options: {
   readonly key: TableOptions<Row>["key"] & string;

@@ -37,8 +37,8 @@ export interface TableRecord {
   readonly name: string;
   readonly key: readonly string[];
   readonly indexes: readonly IndexRecord[];
-  /** All versions that its `migrate` has had. */
-  readonly steps: readonly number[];
+  /** The conversions in its `migrate`, by `nameOfStep`. */
+  readonly steps: readonly string[];
   readonly pass: Pass | undefined;
 }
 
@@ -134,6 +134,6 @@ export class Catalog {
   }
 }
 
-function idsOf(tables: readonly TableRecord[]): readonly number[] {
+export function idsOf(tables: readonly TableRecord[]): readonly number[] {
   return tables.flatMap(({ id, indexes }) => [id, ...indexes.map((index) => index.id)]);
 }

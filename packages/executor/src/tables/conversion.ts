@@ -12,7 +12,12 @@ export function conversionsOf(code: MachineDefinition | undefined, table: string
   return new Map([...conversionsOf(code?.previous, table), ...steps]);
 }
 
-export function mayChange(step: RowConversion | undefined, fields: readonly string[]): boolean {
+/** A corrected conversion that changes other fields counts as a new one. */
+export function nameOfStep([version, step]: readonly [number, RowConversion]): string {
+  return JSON.stringify([version, typeof step === "object" && Object.keys(step).toSorted()]);
+}
+
+export function mayChange(step: RowConversion, fields: readonly string[]): boolean {
   return typeof step !== "object" || fields.some((field) => Object.hasOwn(step, field));
 }
 

@@ -1,7 +1,7 @@
 /** Gives the catalog the tables that a version of a machine defines. It takes the same time at any size. */
 import type { MachineDefinition, TableDefinition } from "@synod/machines/internal";
 import type { Catalog, TableRecord } from "./catalog.ts";
-import { conversionsOf, mayChange } from "./conversion.ts";
+import { conversionsOf, mayChange, nameOfStep } from "./conversion.ts";
 import { continuePass } from "./pass.ts";
 import { StoredTable } from "./stored-table.ts";
 import type { StoredTables } from "./table-call.ts";
@@ -28,7 +28,7 @@ function fits({ name, key, indexes, steps, pass }: TableRecord, code: MachineDef
     isSameList(key, definition.key) &&
     indexes.length === definition.indexes.length &&
     indexes.every((index) => definition.indexes.some((other) => isSameIndex(index, other))) &&
-    [...conversions.keys()].every((version) => steps.includes(version)) &&
+    [...conversions].every((step) => steps.includes(nameOfStep(step))) &&
     (pass?.steps ?? []).every((version) => conversions.has(version))
   );
 }
@@ -64,7 +64,7 @@ function created(
     name,
     key,
     indexes: indexes.map((index) => ({ ...index, id: catalog.newId(), isReady: true })),
-    steps: [...conversionsOf(code, name).keys()],
+    steps: Array.from(conversionsOf(code, name), nameOfStep),
     pass: undefined,
   };
 }
@@ -87,9 +87,9 @@ function changed(
     throw new TypeError(
       `some rows of the table ${name} are older than version ${lacking}; keep that version in its migrate`,
     );
-  const added = [...conversions.keys()].filter((version) => !old.steps.includes(version));
+  const added = [...conversions].filter((step) => !old.steps.includes(nameOfStep(step)));
   const kept = definition.indexes.map((index) =>
-    added.some((version) => mayChange(conversions.get(version), index.fields))
+    added.some(([, step]) => mayChange(step, index.fields))
       ? undefined
       : old.indexes.find((other) => isSameIndex(index, other)),
   );
@@ -101,8 +101,12 @@ function changed(
       : { ...index, id: catalog.newId(), isReady: false };
   });
   const hasWork = pending.length > 0 || indexes.some(({ isReady }) => !isReady);
-  const pass = beginsPass ? { next: "", rows: 0, steps: [...pending, ...added] } : hasWork ? old.pass : undefined;
-  return { ...old, indexes, steps: [...old.steps, ...added], pass };
+  const pass = beginsPass
+    ? { next: "", rows: 0, steps: [...pending, ...added.map(([version]) => version)] }
+    : hasWork
+      ? old.pass
+      : undefined;
+  return { ...old, indexes, steps: Array.from(conversions, nameOfStep), pass };
 }
 
 function withFirstRows(table: StoredTable, count: number, notify: (notice: string) => void): TableRecord {

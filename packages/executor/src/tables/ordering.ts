@@ -115,7 +115,9 @@ export class Ordering {
   }
 
   #wrongNumber(count: number): TypeError {
-    return new TypeError(`${this.name} is sorted by [${this.fields.join(", ")}], but got values for ${count} of them`);
+    return new TypeError(
+      `${this.name} is sorted by [${this.fields.join(", ")}], but got ${count} ${count === 1 ? "value" : "values"}`,
+    );
   }
 }
 

@@ -56,11 +56,9 @@ export class StoredIndex {
     throw new IndexNotReady(`the index ${this.ordering.name} ${state}`);
   }
 
-  /** @throws DuplicateKey; IndexNotReady if it cannot tell yet */
+  /** Looks only at the entries so far. @throws DuplicateKey */
   requireFree({ values, bytes }: Indexed): void {
-    if (!this.isExclusive(values)) return;
-    if (this.#has(bytes)) throw this.duplicate("has a row", values, "");
-    this.requireReady();
+    if (this.isExclusive(values) && this.#has(bytes)) throw this.duplicate("has a row", values, "");
   }
 
   duplicate(has: string, values: readonly unknown[], advice: string): DuplicateKey {

@@ -98,26 +98,21 @@ export class StoredTable {
     )
       return;
     const after = row && index.indexed(row);
-    if (!hasEntry) {
-      if (after !== undefined && index.isExclusive(after.values) && !this.#keeps(index, cell, after))
-        index.requireFree(after);
-      return;
-    }
-    const before = old && index.indexed(old);
+    const before = hasEntry && old !== undefined ? index.indexed(old) : undefined;
     if (before?.bytes === after?.bytes) return;
-    if (after !== undefined) index.requireFree(after);
+    if (after !== undefined && index.isExclusive(after.values)) this.#requireFree(index, cell, after, hasEntry);
     if (before !== undefined) index.delete(before, key);
-    if (after !== undefined) index.add(after, key);
+    if (after !== undefined && hasEntry) index.add(after, key);
   }
 
-  /**
-   * Whether a row that an index has not reached may get these values unchecked: it has them already, or it stops the pass, so that
-   * no check is possible before it is replaced.
-   */
-  #keeps(index: StoredIndex, cell: Cell, { bytes }: Indexed): boolean {
+  /** @throws DuplicateKey; IndexNotReady if the rows that the index has not reached may have these values */
+  #requireFree(index: StoredIndex, cell: Cell, after: Indexed, hasEntry: boolean): void {
     const { next, obstacle } = this.record.pass ?? {};
-    if (cell.value !== undefined && obstacle !== undefined && cell.key === this.ordering.start + next) return true;
-    const old = this.rowOf(cell);
-    return old !== undefined && index.ordering.valuesOf(old).map(bytesOfValue).join("") === bytes;
+    // The index cannot get ready before this row is replaced.
+    const isObstacle = obstacle !== undefined && cell.value !== undefined && cell.key === this.ordering.start + next;
+    const old = hasEntry || isObstacle ? undefined : this.rowOf(cell);
+    if (old !== undefined && index.ordering.valuesOf(old).map(bytesOfValue).join("") === after.bytes) return;
+    index.requireFree(after);
+    if (!isObstacle) index.requireReady();
   }
 }

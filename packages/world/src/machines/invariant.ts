@@ -1,5 +1,5 @@
 /** The judge of a user's machine. It never runs a command again, because that may use anything outside the state. */
-import { readClock, invocationKind, type Roots } from "@synod/executor/internal";
+import { readClock, invocationKind, type Roots, type TablesCopy } from "@synod/executor/internal";
 import { readCallName, readOutcome, type MachineDefinition } from "@synod/machines/internal";
 import { messageOf, RefusalError } from "@synod/replica/internal";
 import { readValue as readPlainData, writeExact as writePlainData } from "@synod/values/internal";
@@ -40,6 +40,9 @@ export class Invariant implements Judge {
   readonly #options: InvariantOptions;
   readonly #ranTimers = new Set<number>();
   #state: unknown;
+  /** Those that belong to the state, and those after the latest invocation of any machine. */
+  #tables: TablesCopy | undefined;
+  #latestTables: TablesCopy | undefined;
   #version = 0;
 
   constructor(options: InvariantOptions) {
@@ -49,23 +52,25 @@ export class Invariant implements Judge {
   chosen(batch: ChosenBatch): void {
     const { machine, roots, report } = this.#options;
     this.#state = roots()?.[0];
+    this.#tables = this.#latestTables;
     for (const run of batch.runs) {
       const { invocation: [kind, , id = 0] = [], code, end } = run;
       if (end !== undefined && "error" in end && end.error instanceof RefusalError)
         return report("machine", `${end.error.message}; here, add it to the option machines of testMachine`);
       if (kind === invocationKind.command) this.#command(run, batch);
-      else if (code?.name !== machine.name) continue;
-      else if (kind === invocationKind.begin) this.#begin(code, batch);
+      else if (code?.name !== machine.name) {
+        if (end !== undefined && "state" in end) this.#latestTables = run.tables?.get(machine.name);
+      } else if (kind === invocationKind.begin) this.#begin(code, run, batch);
       else this.#timer(id, run, batch);
     }
   }
 
-  #begin({ name: machine, version }: MachineDefinition, { items, slot, baseOf }: ChosenBatch): void {
+  #begin({ name: machine, version }: MachineDefinition, run: CodeRun, { items, slot, baseOf }: ChosenBatch): void {
     const state = baseOf(machine);
     const time = items.findLast(({ kind }) => kind === "time");
     if (state === undefined || time === undefined) return;
     const name = this.#state === undefined ? "initial" : "migrate";
-    this.#state = state;
+    this.#take(state, run);
     this.#version = version;
     this.#check({ kind: name, name, input: undefined, now: readClock(time.body), version, slot });
   }
@@ -78,14 +83,15 @@ export class Invariant implements Judge {
     const { name } = readCallName(call);
     const input = readPlainData(call);
     const outcome = readOutcome(new ByteReader(reply), this.#options.machine.errors);
-    if ("answer" in outcome && run.end !== undefined && "state" in run.end) this.#state = run.end.state;
+    if ("answer" in outcome && run.end !== undefined && "state" in run.end) this.#take(run.end.state, run);
     const now = run.call?.now ?? readClock(time.body);
     const end = "error" in outcome ? { error: asError(outcome.error) } : outcome;
     this.#check({ kind: "command", name, input, ...end, now, version: this.#version, slot });
   }
 
   /** The executor itself reports a timer that fails. */
-  #timer(id: number, { call, end }: CodeRun, { slot }: ChosenBatch): void {
+  #timer(id: number, run: CodeRun, { slot }: ChosenBatch): void {
+    const { call, end } = run;
     const { roots, report } = this.#options;
     if (call === undefined || end === undefined || "error" in end) return;
     const execution = { kind: "timer", ...call, answer: end.answer, version: this.#version, slot } as const;
@@ -93,15 +99,22 @@ export class Invariant implements Judge {
     if (this.#ranTimers.has(id)) report("once", `${show(execution)} runs twice`);
     if (earlyMs > 0) report("timers", `${show(execution)} runs ${earlyMs} ms early`);
     this.#ranTimers.add(id);
-    this.#state = end.state;
+    this.#take(end.state, run);
     this.#check(execution);
   }
 
+  #take(state: unknown, { tables }: CodeRun): void {
+    this.#state = state;
+    this.#tables = this.#latestTables = tables?.get(this.#options.machine.name);
+  }
+
   #check(execution: Execution): void {
-    const { reached, report, check } = this.#options;
+    const { machine, reached, report, check } = this.#options;
     reached.count(`machine-${execution.kind}`);
     try {
-      check(copyOf(this.#state), execution);
+      const state = copyOf(this.#state);
+      const tables = execution.version === machine.version ? this.#tables?.(machine) : undefined;
+      check(tables === undefined ? state : Object.assign(Object(state), tables), execution);
     } catch (failure) {
       report("invariant", `the invariant fails after ${show(execution)}: ${messageOf(failure)}`);
     }

@@ -1,6 +1,6 @@
 /** The real executor of a node, in the simulator's thread. Its turns take time, it may end during one, and it tells what it has run. */
 import { Executor, invocationKind } from "@synod/executor/internal";
-import type { ExecutorLink, Abort, Invocation, Turn, TurnResult } from "@synod/executor/internal";
+import type { ExecutorLink, Abort, Invocation, TablesCopy, Turn, TurnResult } from "@synod/executor/internal";
 import type { CommandContext, MachineDefinition, Need } from "@synod/machines/internal";
 import { utf8 } from "@synod/replica/internal";
 import type { RowSource } from "@synod/rows/internal";
@@ -21,6 +21,8 @@ export interface CodeRun {
   readonly draws: number[];
   /** What the outermost command has returned or thrown, and a copy of the state that it has left. */
   end?: { readonly answer: unknown; readonly state: unknown } | { readonly error: unknown };
+  /** By machine: the tables that it has left, which are undone if it has failed. */
+  tables?: ReadonlyMap<string, TablesCopy>;
 }
 
 export interface TakenTurn {
@@ -132,7 +134,9 @@ export class SimulatedExecutor implements ExecutorLink {
     const [kind, first] = invocation;
     if (kind === invocationKind.none || this.#open.length > 1) {
       const run = this.#open.pop();
-      if (run !== undefined && !unlisted.has(run.invocation?.[0])) this.#runs.push(run);
+      if (run === undefined || unlisted.has(run.invocation?.[0])) return;
+      if (this.#options.copy !== undefined && this.#executor !== undefined) run.tables = this.#executor.copyTables();
+      this.#runs.push(run);
       return;
     }
     this.#spentMs += this.#invocationMs;

@@ -1,19 +1,21 @@
 /** `testMachine`: tests a defined machine under the simulator's faults, with one call in any test runner. */
-import type { MachineDefinition } from "@synod/machines/internal";
+import type { MachineDefinition, QueryState } from "@synod/machines/internal";
 import type { Run } from "../run/run.ts";
 import { WorkloadError } from "../workloads/workload.ts";
 import type { NextCall } from "./calls.ts";
 import type { Execution } from "./invariant.ts";
 import { runMachine } from "./machine-run.ts";
 
+type StateOf<Machine extends MachineDefinition> = QueryState<ReturnType<Machine["initial"]>, Machine["tables"]>;
+
 export interface MachineTest<Machine extends MachineDefinition> {
   /** Returns the next call of a simulated client. `step` counts the calls of a run from 1. */
   readonly calls: NextCall<Machine>;
   /**
-   * Gets a copy of the state after each execution of this version, once and in the order of the log. The test fails if it
-   * throws or returns false.
+   * Gets a copy of the state after each execution of this version, once and in the order of the log. Its tables can be read as in
+   * a query. The test fails if it throws or returns false.
    */
-  readonly invariant?: (state: ReturnType<Machine["initial"]>, execution: Execution) => unknown;
+  readonly invariant?: (state: StateOf<Machine>, execution: Execution) => unknown;
   /** The other machines that its commands call. */
   readonly machines?: readonly MachineDefinition[];
   /** Called before each run, to reset the variables of `calls` and `invariant`. */
@@ -59,7 +61,7 @@ export async function testMachine<Machine extends MachineDefinition>(
   const { calls, invariant, machines = [], beforeRun, seeds = defaultSeeds, faults } = test;
   const executed = (state: unknown, execution: Execution): void => {
     if (execution.version !== machine.version) return;
-    const holds: unknown = invariant?.(state as ReturnType<Machine["initial"]>, execution);
+    const holds: unknown = invariant?.(state as StateOf<Machine>, execution);
     if (holds === false) throw new Error("it returns false");
     if (holds instanceof Promise) throw new Error("it returns a promise, but must be synchronous");
   };
