@@ -14,6 +14,7 @@ import { editedSeats } from "./edited-seats.ts";
 import { newFolder } from "./folders.ts";
 import { patient } from "./load.ts";
 import { seats, SoldOut } from "./released-machines.ts";
+import { notes } from "./released-tables.ts";
 import { importers, seatsWithReport } from "./reported-imports.ts";
 
 const released = join(import.meta.dirname, "released");
@@ -203,5 +204,20 @@ test("a jsonMachine opens whole, and agrees with the checksum in its log", async
     await using cluster = await Cluster.start({ data, nodes: 1, placement: "node", machine, onNotice });
     expect(await cluster.machineClient(jsonCodec()).command(1, patient)).toBe(sum);
   }
+  expect(notices).toEqual([]);
+});
+
+/** One node: 30 notes of 2,000 characters, a snapshot, 20 short ones, note 1 removed, a commit of the rows, 5 more, and kill -9. */
+test("format 6 opens whole with its file of rows", async () => {
+  const data = newFolder();
+  cpSync(join(released, "format-6"), data, { recursive: true });
+  const notices: string[] = [];
+  const onNotice = (notice: string): void => void notices.push(notice);
+  await using cluster = await Cluster.start({ data, nodes: 1, placement: "node", machines: [notes], onNotice });
+  const client = cluster.clientOf(notes);
+  const counts = ["snapshot", "file", "log"].map((folder) => client.count(folder, patient));
+  expect(await Promise.all(counts)).toEqual([29, 20, 5]);
+  expect(await client.note(2)).toEqual({ id: 2, folder: "snapshot", text: "2".padEnd(2000, ".") });
+  expect(await client.added()).toBe(55);
   expect(notices).toEqual([]);
 });
