@@ -75,7 +75,7 @@ test("rows survive a crash, and come back to a node that is behind, has lost the
   }
   const removeRows = () => rowFiles(data, 1, "*").forEach((path) => rmSync(path));
   const harms: [() => unknown, RegExp][] = [
-    [() => addMore(400), /^$/],
+    [() => addMore(330), /^$/],
     [removeRows, /the rows are missing/],
     [() => rmSync(join(data, "node-1", "learner"), { recursive: true }), /^$/],
     [() => [...rowFiles(data, 1), ...rowFiles(data, 1, "-wal")].forEach(flipBytes), /does not have its checksum|older/],

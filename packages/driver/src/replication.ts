@@ -123,11 +123,11 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
     this.#options.overdue?.advance(this.#postpone);
     this.#options.pushes?.(this.#query);
     if (newest === 0) return 0;
-    this.#writing.restoredOwn();
+    const covered = this.#writing.restoredOwn({ slot: newest, memberships: this.#membershipBytes });
     act((out) => {
       learner.installed(newest, out, this.#membershipBytes);
       // This message may have been lost in the last restart, so the acceptors get it again.
-      learner.snapshotted(newest, out, this.#membershipBytes);
+      if (covered !== undefined) learner.snapshotted(covered.slot, out, covered.memberships);
       learner.needsLog?.(neededLogBytes(this.#snapshots.latest()?.sizeBytes ?? 0), out);
     });
     return newest;

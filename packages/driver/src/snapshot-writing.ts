@@ -132,9 +132,10 @@ export class SnapshotWriting<Message, Entry> {
     if (this.#writing !== undefined) this.#writing.appliedBytes += sizeBytes;
   }
 
-  /** The replica has restored a snapshot of its own, so its machine can write one. */
-  restoredOwn(): void {
+  /** The replica has restored a snapshot of its own, so its machine can write one. Returns what the log may drop. */
+  restoredOwn(covered: Covered): Covered | undefined {
     this.#nextTrial = Infinity;
+    return this.#reserve.add(this.#reserve.markOf(covered), this.lacksRows ? this.#reserveBytes : 0);
   }
 
   /** The replica has the snapshot of another node. It needs its own soon, because its log may lack earlier slots. */
@@ -289,7 +290,7 @@ export class SnapshotWriting<Message, Entry> {
   #written(writing: Outgoing, failure: StorageError | undefined): void {
     // The replica may have been closed meanwhile.
     if (this.#writing !== writing) return;
-    const { act, learner, mayExtendLog = false } = this.#options;
+    const { act, learner } = this.#options;
     if (failure !== undefined) return this.#unwritten(failure);
     this.#writing = undefined;
     this.#snapshots.written();
@@ -301,13 +302,18 @@ export class SnapshotWriting<Message, Entry> {
     this.lacksRoom = false;
     this.#nextTrial = Infinity;
     this.failure = this.#reportedFailure = undefined;
-    const keepsReserve = mayExtendLog && !writing.hasRows && !this.#isAwaited;
-    const copyBytes = keepsReserve ? (this.#state.rows?.position.sizeBytes ?? 0) : 0;
+    const copyBytes = writing.hasRows || this.#isAwaited ? 0 : this.#reserveBytes;
     this.#isAwaited = false;
     this.#report(this.#reserve.add(writing.mark, copyBytes));
-    const logBytes = neededLogBytes(writing.sizeBytes + Math.min(copyBytes, limits.logBytes));
+    const logBytes = neededLogBytes(writing.sizeBytes + copyBytes);
     if (learner.needsLog !== undefined) act((out) => learner.needsLog?.(logBytes, out));
     this.whenDue();
+  }
+
+  /** A log that must not grow is in memory. Its reserve only covers the snapshots of other nodes, which may be a little older. */
+  get #reserveBytes(): number {
+    const maxBytes = this.#options.mayExtendLog === true ? limits.logBytes : limits.logBytes / 8;
+    return Math.min(this.#state.rows?.position.sizeBytes ?? 0, maxBytes);
   }
 
   #report(covered: Covered | undefined): void {
