@@ -26,3 +26,4 @@ export { reportRejectionsOf } from "./stray-rejections.ts";
 export { callLimits } from "./executor/limits.ts";
 export type { ExecutorReport, MachineReport } from "./executor/reports.ts";
 export { NodeClock, steadyMs } from "./node-clock.ts";
+export { WriterHandle } from "./rows/writer-handle.ts";

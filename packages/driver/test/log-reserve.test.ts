@@ -42,6 +42,6 @@ test("a requested snapshot drops the reserve", () => {
   expect(keptSlots()).toBe(0);
 });
 
-test("a node with its log in memory keeps no reserve", () => {
-  expect(newStage(false).keptSlots()).toBe(0);
+test("a node with its log in memory keeps a reserve, too", () => {
+  expect(newStage(false).keptSlots()).toBeGreaterThan((0.9 * rowBytes) / valueBytes);
 });

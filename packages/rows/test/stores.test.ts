@@ -1,8 +1,8 @@
+import { WriterHandle } from "@synod/actors/internal";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { WriterHandle } from "../../actors/src/rows/writer-handle.ts";
 import { blocksOf, CheckedImport, MemoryRows, noRows, RowsDamaged, type RowStore } from "../src/internal.ts";
 import { SqliteRows } from "../src/sqlite/internal.ts";
 import { commit, Model, numbered, rowsIn, rowsOf, sync } from "./model.ts";
