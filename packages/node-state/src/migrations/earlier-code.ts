@@ -11,7 +11,7 @@ export interface EarlierCode {
   readonly inputs?: Readonly<Record<string, StandardSchema>>;
   readonly errors?: ErrorClasses;
   readonly previous?: EarlierCode | undefined;
-  readonly migrate?: ((state: never, from: never) => unknown) | undefined;
+  readonly migrate?: ((state: never, from: never, tables: never) => unknown) | undefined;
 }
 
 /** Returns the newest version of a machine of the user, if it has one with this name. */

@@ -75,7 +75,11 @@ export class EarlierMachines {
       const change = new Change();
       const before = change.view(old?.state);
       const state = change.asState(
-        before === undefined ? initial() : migrate ? migrate(before as never, undefined as never) : before,
+        before === undefined
+          ? initial()
+          : migrate
+            ? migrate(before as never, undefined as never, undefined as never)
+            : before,
       );
       const kept = old ?? new MachineState(version, state);
       kept.commit(change);
