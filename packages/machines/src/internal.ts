@@ -83,3 +83,4 @@ export type {
   TableWrites,
   UniqueIndex,
 } from "./table-types.ts";
+export type { TablesOf } from "./table-types.ts";
