@@ -21,6 +21,7 @@ const situations = {
   "bases-rewritten": "an executor writes a new base of a machine",
   "rows-ahead": "after a restart, the stored rows are ahead of their replica",
   "rows-cut": "a crash or damage takes the last commits of rows",
+  "rows-discarded": "a running node finds its rows damaged",
   "rows-imported": "the rows of a snapshot replace the stored ones",
   "indexes-awaited": "a call needs an index that is still being filled",
   "executors-ended": "an executor ends during a turn",

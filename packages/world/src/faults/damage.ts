@@ -86,12 +86,10 @@ const diskLost: FaultKind = {
 
 export const damage: readonly FaultKind[] = [latentCorruption, misdirectedWrite, diskLost];
 
-/** Draws whether the damage strikes the rows. Returns their durable size then, and otherwise 0. */
+/** Draws whether the damage strikes the rows. Returns their size then, and otherwise 0. */
 function struckRowBytes(files: FaultyFiles, randomness: Randomness): number {
-  const rows = [...files.durableFiles()].find(({ path }) => path === rowsPath);
-  return rows !== undefined && hasRowsFile((folder) => files.names(folder)) && randomness.chance(0.5)
-    ? rows.stored.length
-    : 0;
+  const isStruck = hasRowsFile((folder) => files.names(folder)) && randomness.chance(0.6);
+  return isStruck ? files.contents(rowsPath).length : 0;
 }
 
 /** Inverts some bits within 32 adjacent ones, which a CRC-32C always detects, or damages a whole sector. */

@@ -16,9 +16,9 @@ import type { Tally } from "../base/tally.ts";
 
 /**
  * The role of a node in the cluster when a fault begins. The holder is the member that knows most of the chosen values.
- * The joiner is the last node that was started to become a member.
+ * The joiner is the last node that was started to become a member. The importer is the last one whose rows a snapshot has replaced.
  */
-export type Part = "leader" | "former-leader" | "newest-member" | "holder" | "joiner";
+export type Part = "leader" | "former-leader" | "newest-member" | "holder" | "joiner" | "importer";
 
 /** A situation for which a fault waits, so that it happens at a critical moment. */
 export interface Trigger {

@@ -12,6 +12,7 @@ import * as multi from "@synod/protocol/multi";
 import { Replica, type MachineError } from "@synod/replica/internal";
 import { blocksOf, ReplicaRows, RowsDamaged } from "@synod/rows/internal";
 import type { KeyValueMachine } from "@synod/store/internal";
+import { faultsForRows } from "../faults/rows.ts";
 import { DiskRows, rowsPath, type DiskRowsOptions } from "../nodes/disk-rows.ts";
 import type { Cast, Life, Setting } from "../protocol.ts";
 import type { MultiCheckers } from "../protocols/multi/checkers.ts";
@@ -73,6 +74,8 @@ export function hostingCast(setting: Setting, hosting: Hosting): HostingCast {
   };
   return {
     ...cast,
+    aimedFaults: faultsForRows(setting.randomness.stream("faults-for-rows")),
+    nodeAs: (part) => (part === "importer" ? nodes.importer : cast.nodeAs?.(part)),
     finalCheck(history) {
       cast.finalCheck(history);
       nodes.finish();
@@ -94,6 +97,7 @@ interface Known {
 }
 
 class Nodes {
+  importer: number | undefined;
   readonly #setting: Setting;
   readonly #hosting: Hosting;
   readonly #known = new Map<number, Known>();
@@ -209,7 +213,8 @@ class Nodes {
     if (ofRun.chance(memoryChance)) return 1;
     const speed = ofRun.pick(clockSpeeds);
     const randomness = ofRun.stream(address, number);
-    const store = rowStore({ files, after, isHarmed, randomness, reached });
+    const imported = (): void => void (this.importer = nodeOf(address));
+    const store = rowStore({ files, after, isHarmed, randomness, reached, imported });
     this.#copied(
       nodeOf(address),
       blocksOf(

@@ -133,7 +133,7 @@ function castOf<Machine extends MachineDefinition>(
     ...cast,
     clients: cast.clients + randomness.integer(0, 2),
     plannedFaults: upgrades.flatMap((upgrade) => upgrade.restarts()),
-    aimedFaults: depositions.faults(),
+    aimedFaults: [...(cast.aimedFaults ?? []), ...depositions.faults()],
     newCaller(surroundings) {
       if (++made <= cast.clients) return aborts.endingWith(cast.newCaller(surroundings));
       const options = {

@@ -107,7 +107,8 @@ function stateOf({ code, roots: [state], tables }: PlainMachine): object {
   if (Object.keys(tables).length === 0) return state;
   return new Proxy(state, {
     get(objects, name: string) {
-      const [table, rows] = [code.tables[name], tables[name]];
+      const table = code.tables[name];
+      const rows = tables[name];
       return table && rows ? plainTable(name, table, rows) : Reflect.get(objects, name);
     },
   });

@@ -71,6 +71,7 @@ function plainIndex(fields: readonly string[], rows: PlainRows): object {
 function compare(values: readonly Value[], others: readonly Value[]): number {
   const at = values.findIndex((value, index) => value !== others[index]);
   if (at === -1) return 0;
-  const [one, other] = [values[at], others[at]];
+  const one = values[at];
+  const other = others[at];
   return one === undefined || (other !== undefined && one < other) ? -1 : 1;
 }

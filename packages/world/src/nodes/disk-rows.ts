@@ -30,6 +30,7 @@ export interface DiskRowsOptions {
   readonly isHarmed: () => boolean;
   readonly randomness: Randomness;
   readonly reached: Tally;
+  readonly imported: () => void;
 }
 
 /** The end of the commits in a file. */
@@ -117,6 +118,7 @@ export class DiskRows implements RowStore {
 
   sync(done: Done): void {
     const steps = (this.#steps = []);
+    this.#options.reached.count("rows-synced");
     this.#file.sync((failure) => void (this.#steps === steps && done(failure)));
   }
 
@@ -125,7 +127,7 @@ export class DiskRows implements RowStore {
   }
 
   beginImport(): RowImport {
-    const { files, reached } = this.#options;
+    const { files, reached, imported } = this.#options;
     const blocks: Uint8Array[] = [];
     return {
       add: (block) => void blocks.push(block.slice()),
@@ -142,6 +144,7 @@ export class DiskRows implements RowStore {
         this.#rows = new MemoryRows();
         this.#rows.commit(blocks);
         this.position = position;
+        imported();
         reached.count("rows-imported");
       },
       abandon: () => undefined,

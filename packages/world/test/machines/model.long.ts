@@ -1,7 +1,7 @@
 import { Dispatcher, type ExecutorLink, invocationKind, type Turn } from "@synod/executor/internal";
 import { expect, test } from "vitest";
 import type { HostingParts } from "../../src/machines/hosting.ts";
-import { machineCast } from "../../src/machines/machine-cast.ts";
+import { machineCast, tableCast } from "../../src/machines/machine-cast.ts";
 import { newMultiProtocol } from "../../src/protocols/multi/multi.ts";
 import type { RunOptions } from "../../src/run/options.ts";
 import { simulationOf } from "../../src/simulate.ts";
@@ -21,6 +21,18 @@ test("two rolling deploys refuse no call", () => {
   const { violation, reached } = runOf({ seed: 10, faults: ["none"] });
   expect({ violation, reached }).toMatchObject({ violation: undefined, reached: { "machine-migrate": 2 } });
   expect(reached).not.toHaveProperty("machine-calls-refused");
+});
+
+test("a table gives what a plain map gives, while its rows are lost, copied and indexed", () => {
+  const simulation = simulationOf({ ...newMultiProtocol(), cast: tableCast });
+  const missing = new Set(["rows-ahead", "rows-cut", "rows-imported", "rows-discarded", "indexes-awaited"]);
+  for (let seed = 1; seed <= 60 && missing.size > 0; seed++) {
+    const options = { seed, nodes: 3, seconds: 2, longValues: false, faults: ["latent-corruption", "node-crash"] };
+    const { violation, reached } = simulation.run(options);
+    expect(violation, `seed ${seed}`).toBeUndefined();
+    for (const name of Object.keys(reached)) missing.delete(name);
+  }
+  expect([...missing]).toEqual([]);
 });
 
 /** Changes the turns that executors get. */

@@ -67,6 +67,8 @@ export class MultiReached {
         return this.#holder();
       case "joiner":
         return this.#joiner;
+      case "importer":
+        return undefined;
     }
   }
 
