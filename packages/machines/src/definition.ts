@@ -139,7 +139,7 @@ export function defineMachine<
   CommandName extends string,
   // An alias for the context would appear in the declaration files of users, which cannot import it.
   Commands extends Functions<
-    CommandState<State, Tables>,
+    NoInfer<CommandState<State, Tables>>,
     Inputs,
     [context: CommandContext<{ [Name in CommandName]: SchemaInput<Inputs, Name> }>]
   >,
