@@ -132,6 +132,7 @@ export class Executor<BuiltInFigures extends object = object> {
   #work(turn: Turn): TurnResult {
     const hasFollowed = this.#hasNews;
     if (hasFollowed) this.#machines.follow();
+    this.#tableWork.areSummariesOld ||= hasFollowed;
     this.#hasNews = false;
     const isInCharge = turn.epoch > 0;
     this.#machines.mayBegin = isInCharge;
@@ -148,7 +149,7 @@ export class Executor<BuiltInFigures extends object = object> {
       if (asked !== undefined) this.#queries.ask(asked);
       return true;
     });
-    const tablesAtMs = isInCharge ? this.#tableWork.run(hasFollowed) : Infinity;
+    const tablesAtMs = isInCharge ? this.#tableWork.run() : Infinity;
     const loaded = isInCharge ? [...this.#machines.loaded] : [];
     const answers = this.#queries.endTurn(
       hasFollowed || this.#rows.dirtyBytes > 0 || loaded.some(({ writes }) => writes.length > 0),

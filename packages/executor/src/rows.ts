@@ -20,6 +20,8 @@ interface Entry extends Cell {
   checksum: number;
   /** The last block that has written it; 0 once the store has that. */
   block: number;
+  /** Whether it is among the changed ones, which the store may lack. */
+  isChanged: boolean;
   /** Whether it was written since the last block, and its value before that. */
   isDirty: boolean;
   before: string | undefined;
@@ -60,6 +62,8 @@ export class Rows {
   #recent = new Map<string, Entry>();
   #older = new Map<string, Entry>();
   #recentBytes = 0;
+  /** A write usually follows a read of its row. */
+  #last: Entry | undefined;
   #dirty: Entry[] = [];
   #dirtyBytes = 0;
   /** The writes that can still be undone, with the values before them. */
@@ -94,6 +98,7 @@ export class Rows {
     this.#blocks = [];
     this.#recent = new Map();
     this.#older = new Map();
+    this.#last = undefined;
     this.#dirty = [];
     this.#dirtyBytes = 0;
     this.fault = undefined;
@@ -254,7 +259,8 @@ export class Rows {
     this.onWrite?.(entry);
     entry.value = value;
     entry.decoded = undefined;
-    if (this.#changed.has(key)) return;
+    if (entry.isChanged) return;
+    entry.isChanged = true;
     this.#changed.set(key, entry);
     this.#unsorted.push(entry);
   }
@@ -265,7 +271,9 @@ export class Rows {
     const isSorted = this.#sorted.size > 0;
     for (const { entries } of this.#blocks.splice(0, count === -1 ? Infinity : count)) {
       for (const entry of entries) {
-        if (entry.block > stored || !this.#changed.delete(entry.key)) continue;
+        if (entry.block > stored || !entry.isChanged) continue;
+        entry.isChanged = false;
+        this.#changed.delete(entry.key);
         if (isSorted) this.#sorted.delete(entry.key);
         entry.block = 0;
         this.#cache(entry);
@@ -276,28 +284,27 @@ export class Rows {
   }
 
   #known(key: string): Entry | undefined {
-    const entry = this.#changed.get(key) ?? this.#recent.get(key);
+    const entry = this.#recent.get(key) ?? this.#changed.get(key);
     if (entry !== undefined) return entry;
     const older = this.#older.get(key);
     return older && this.#cache(older);
   }
 
   #entryOf(key: string): Entry {
-    return (
-      this.#known(key) ??
-      this.#cache(
-        newEntry(
-          key,
-          this.#reading(() => this.#openView.get(key)),
-        ),
-      )
-    );
+    if (this.#last?.key === key) return this.#last;
+    return (this.#last = this.#known(key) ?? this.#load(key));
+  }
+
+  #load(key: string): Entry {
+    const row = this.#reading(() => this.#openView.get(key));
+    return this.#cache(newEntry(key, row));
   }
 
   #cache(entry: Entry): Entry {
     this.#recent.set(entry.key, entry);
     this.#recentBytes += entryBytes + entry.key.length + valueFactor * (entry.value?.length ?? 0);
     if (this.#recentBytes <= this.#cacheBytes / 2) return entry;
+    this.#last = undefined;
     this.#older = this.#recent;
     this.#recent = new Map();
     this.#recentBytes = 0;
@@ -352,7 +359,16 @@ const outsideCall = "rows can be read only while their call runs; commands and q
 
 function newEntry(key: string, row: Row | undefined): Entry {
   const checksum = row?.checksum ?? 0;
-  return { key, value: row?.value, decoded: undefined, checksum, block: 0, isDirty: false, before: undefined };
+  return {
+    key,
+    value: row?.value,
+    decoded: undefined,
+    checksum,
+    block: 0,
+    isChanged: false,
+    isDirty: false,
+    before: undefined,
+  };
 }
 
 function hasValue(cell: Cell): cell is Cell & { readonly value: string } {

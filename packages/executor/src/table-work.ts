@@ -31,18 +31,18 @@ export interface TableWorkParts {
 export class TableWork {
   /** By machine. Rows cannot be read between turns, when the figures are taken. */
   summaries: ReadonlyMap<string, readonly TableSummary[]> = new Map();
+  areSummariesOld = false;
   readonly #parts: TableWorkParts;
   /** By table: the stored row at which its pass has failed. It is tried again when it changes, after a deploy, or by the next executor. */
   readonly #failedRows = new WeakMap<Machine, Map<number, string | undefined>>();
   #summarizedAtMs = -Infinity;
-  #areSummariesOld = false;
 
   constructor(parts: TableWorkParts) {
     this.#parts = parts;
   }
 
   /** Called at the end of each turn in charge. Returns when it wants the next one. */
-  run(hasFollowed: boolean): number {
+  run(): number {
     const { machines, nowMs } = this.#parts;
     const { catalog, rows } = machines;
     const names = catalog.machines;
@@ -65,14 +65,14 @@ export class TableWork {
     }
     const deletions = catalog.deleteDropped();
     while (catalog.hasDropped && hasTime()) deletions.next();
-    this.#areSummariesOld ||= hasFollowed || rows.dirtyBytes > 0 || this.summaries.size !== names.length;
-    if (this.#areSummariesOld && startMs >= this.#summarizedAtMs + figuresMs) {
+    this.areSummariesOld ||= rows.dirtyBytes > 0 || this.summaries.size !== names.length;
+    if (this.areSummariesOld && startMs >= this.#summarizedAtMs + figuresMs) {
       this.summaries = new Map(names.map((machine) => [machine, tableSummaries(catalog, machine)]));
       this.#summarizedAtMs = startMs;
-      this.#areSummariesOld = false;
+      this.areSummariesOld = false;
     }
     if (isOver) return startMs;
-    return this.#areSummariesOld ? this.#summarizedAtMs + figuresMs : Infinity;
+    return this.areSummariesOld ? this.#summarizedAtMs + figuresMs : Infinity;
   }
 
   #continue(data: Machine, table: StoredTable, pass: Pass, hasTime: () => boolean): void {

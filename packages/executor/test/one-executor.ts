@@ -40,9 +40,7 @@ export function oneExecutor<Figures extends object>(
     const result = node.turn({ requests, reads, aborts });
     notices.push(...result.notices);
     // The next turn knows that no node has the code, and refuses the calls.
-    return result.lacks.length > 0 && result.requests < requests.length
-      ? turn(requests, reads, aborts)
-      : result;
+    return result.lacks.length > 0 && result.requests < requests.length ? turn(requests, reads, aborts) : result;
   };
   const read = (
     name: string,

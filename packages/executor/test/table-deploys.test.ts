@@ -1,5 +1,9 @@
 import { defineMachine, DuplicateKey, IndexNotReady, table } from "@synod/machines";
+import { utf8 } from "@synod/replica/internal";
+import { crc32c } from "@synod/wire";
 import { expect, test } from "vitest";
+import { bytesOfValue } from "../src/tables/keys.ts";
+import { invocationKind } from "../src/turn.ts";
 import { oneExecutor } from "./one-executor.ts";
 
 type Row = { id: number; email: unknown; [field: string]: unknown };
@@ -9,7 +13,7 @@ const many = 4000;
 function users(version: number, options: object = {}, more: object = {}) {
   const call = (state: object, [path, ...given]: [string, ...unknown[]]) => {
     const names = path.split(".");
-    const method = names.pop()!;
+    const method = names.pop() ?? "";
     return names.reduce((holder, name) => holder[name], Object(state).users)[method](...given);
   };
   return defineMachine(import.meta, {
@@ -164,4 +168,16 @@ test("a version moves a Map into a table, also if the nodes skip it", () => {
     ),
   );
   expect(command("call", ["byEmail.get", "ada@example.org"])).toEqual({ id: 1, email: "ada@example.org" });
+});
+
+test("a conversion that has ended its executor is not run again", () => {
+  const { restart, call, turn, notices } = filled(many);
+  const conversions: number[] = [];
+  restart(users(2, { migrate: { 2: (old: Row) => (conversions.push(old.id), old) } }));
+  const invocation = [invocationKind.conversion, 1, crc32c(utf8(bytesOfValue(1500) ?? ""))] as const;
+  turn([], [], [{ invocation, reason: "time", detail: "it has not ended", frames: "" }]);
+  call("count");
+  turn();
+  expect(conversions.at(-1)).toBe(1499);
+  expect(notices.at(-1)).toContain("the row 1500 of users fails");
 });

@@ -41,12 +41,12 @@ const indexChoices = [["kind"], ["kind", "value"], ["value"], ["value", "kind"]]
 function compare(one: Value, other: Value): number {
   const rank = (value: Value) =>
     ["undefined", "boolean", "number", "bigint", "object", "string"].indexOf(typeof (value ?? undefined));
-  return rank(one) - rank(other) || (one! < other! ? -1 : one! > other! ? 1 : 0);
+  return rank(one) - rank(other) || Number((one ?? 0) > (other ?? 0)) - Number((one ?? 0) < (other ?? 0));
 }
 
 /** By as many fields as there are values. */
 function compareTo(row: Row, fields: readonly string[], others: readonly Value[]): number {
-  return others.map((other, at) => compare(row[fields[at]!], other)).find((order) => order !== 0) ?? 0;
+  return others.map((other, at) => compare(row[fields[at] ?? ""], other)).find((order) => order !== 0) ?? 0;
 }
 
 const valuesOf = (row: Row, fields: readonly string[]) => fields.map((field) => row[field]);
@@ -75,7 +75,7 @@ function define(version: number, indexes: object, migrate: object) {
     },
     queries: {
       read({ rows }, { index, prefix, range, limit, after }: Record<string, never>) {
-        const ranges = rangesOf(rows, index!);
+        const ranges = rangesOf(rows, index ?? "");
         const page = ranges.page(prefix, { ...Object(range), limit, after });
         return { page, count: ranges.count(prefix, range), all: [...ranges.rows(prefix, range)] };
       },
@@ -179,9 +179,13 @@ test.each([
   const deploy = (): void => {
     const step = pick([undefined, { kind: nextKind }, (old: Row) => ({ ...old, kind: nextKind(old) })]);
     version += 1;
-    if (step === undefined) indexes = { ...indexes, second: pick(indexChoices) };
-    else [migrate, rows] = [{ ...migrate, [version]: step }, rows.map((row) => ({ ...row, kind: nextKind(row) }))];
-    if (step === undefined) reader = newReader();
+    if (step === undefined) {
+      indexes = { ...indexes, second: pick(indexChoices) };
+      reader = newReader();
+    } else {
+      migrate = { ...migrate, [version]: step };
+      rows = rows.map((row) => ({ ...row, kind: nextKind(row) }));
+    }
     node.restart(define(version, indexes, migrate));
     isFilling = rows.length > 1000;
   };

@@ -33,6 +33,9 @@ export class Ordering {
   readonly start: string;
   readonly #counters: string;
   readonly #rows: Rows;
+  /** An update usually follows a read of its row. */
+  #lastKey: unknown;
+  #lastBytes = "";
 
   constructor(rows: Rows, id: number, name: string, fields: readonly string[], isIndex: boolean) {
     this.#rows = rows;
@@ -59,7 +62,12 @@ export class Ordering {
   bytesOfWhole(key: unknown): string {
     const count = Array.isArray(key) ? key.length : 1;
     if (count !== this.fields.length) throw this.#wrongNumber(count);
-    return Array.isArray(key) ? this.bytesOf(key) : this.#limited(this.#bytesAt(0, key));
+    if (Array.isArray(key)) return this.bytesOf(key);
+    if (key === this.#lastKey && key !== undefined) return this.#lastBytes;
+    this.#lastBytes = this.#limited(this.#bytesAt(0, key));
+    // A date may change.
+    this.#lastKey = typeof key === "object" ? undefined : key;
+    return this.#lastBytes;
   }
 
   count(prefix: string, reads?: ReadSet): number {

@@ -17,6 +17,9 @@ export class StoredTable {
   readonly #version: number;
   /** The conversions that some rows may still need, beginning with the earliest. */
   readonly #steps: readonly (readonly [version: number, step: RowConversion])[];
+  /** The same string is quicker to find than an equal one. */
+  #lastKey: string | undefined;
+  #lastStoredKey = "";
 
   /** @param code without it, the table can only be read, and gives its rows as they are stored */
   constructor(rows: Rows, record: TableRecord, code?: MachineDefinition) {
@@ -33,7 +36,10 @@ export class StoredTable {
   }
 
   cellOf(key: string): Cell {
-    return this.rows.cellOf(this.ordering.start + key);
+    const cell = this.rows.cellOf(key === this.#lastKey ? this.#lastStoredKey : this.ordering.start + key);
+    this.#lastKey = key;
+    this.#lastStoredKey = cell.key;
+    return cell;
   }
 
   /** Throws what a conversion throws. */
