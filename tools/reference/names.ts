@@ -17,6 +17,7 @@ export const sections: readonly Section[] = [
     "joinCluster JoinOptions keysFromSecret Node NodeOptions loadNodeConfigPromise loadClientConfigPromise",
   ),
   section("Machines", "synod", "defineMachine MachineOptions CommandContext QueryContext"),
+  section("Tables", "synod", "table TableOptions Index UniqueIndex TableWrites RowRange RowPageOptions"),
   section(
     "The store",
     "synod",
@@ -41,7 +42,7 @@ export const sections: readonly Section[] = [
     "Errors",
     "synod",
     `NoQuorum Timeout Overloaded Cancelled SessionExpired CommandRefused MachineHalted NotPermitted Closed InvalidInput
-    CallAborted QuotaExceeded InvalidValue QueueFull FinalError JobLost RunNotFound RunCancelled StepTimeout LimitError StoreError ChangesMissed LockLost ChangeRefused Unreachable ConfigurationError`,
+    CallAborted QuotaExceeded DuplicateKey RowNotFound IndexNotReady InvalidValue QueueFull FinalError JobLost RunNotFound RunCancelled StepTimeout LimitError StoreError ChangesMissed LockLost ChangeRefused Unreachable ConfigurationError`,
   ),
 ];
 

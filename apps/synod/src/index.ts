@@ -65,6 +65,7 @@ export type {
   Table,
   TableDefinition,
   TableOptions,
+  TablesOf,
   TableWrites,
   UniqueIndex,
 } from "@synod/machines/internal";

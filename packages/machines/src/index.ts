@@ -28,6 +28,7 @@ export type {
   Table,
   TableDefinition,
   TableOptions,
+  TablesOf,
   TableWrites,
   UniqueIndex,
 } from "./table-types.ts";

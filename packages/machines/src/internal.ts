@@ -80,7 +80,7 @@ export type {
   Table,
   TableDefinition,
   TableOptions,
+  TablesOf,
   TableWrites,
   UniqueIndex,
 } from "./table-types.ts";
-export type { TablesOf } from "./table-types.ts";

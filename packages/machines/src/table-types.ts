@@ -159,6 +159,7 @@ export type Table<Definition> =
     ? ReadonlyTable<Definition> & TableWrites<Readonly<Row>, Input, KeyOf<Row, Options>>
     : never;
 
+/** The tables of a machine, as commands and `migrate` get them. */
 export type TablesOf<Tables> = { readonly [Name in keyof Tables]: Table<Tables[Name]> };
 
 export type CommandState<State, Tables> = [keyof Tables] extends [never] ? State : NoInfer<State> & TablesOf<Tables>;
