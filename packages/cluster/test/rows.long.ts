@@ -92,6 +92,21 @@ test("rows survive a crash, and come back to a node that is behind, has lost the
   );
 }, 240_000);
 
+test("damage that the leader's executor finds gives no wrong answer, and is repaired", async () => {
+  const data = newFolder();
+  const notices: string[] = [];
+  const before = await start(data, notices);
+  await add(before, 0, 100);
+  await before.close();
+  for (const node of [1, 2]) [...rowFiles(data, node), ...rowFiles(data, node, "-wal")].forEach(flipBytes);
+  await using cluster = await start(data, notices, { placement: "role" });
+  await expectDocuments(cluster, 100);
+  await vi.waitFor(() => expect(notices.join("\n")).toMatch(/node 1 .*rows-1.db/), patiently);
+  await vi.waitFor(() => expect(notices.join("\n")).toMatch(/node 2 .*rows-1.db/), patiently);
+  await caughtUp(cluster);
+  await expectDocuments(cluster, 100);
+}, 120_000);
+
 test("the only node says what to do when its rows are lost", async () => {
   const data = newFolder();
   const notices: string[] = [];
