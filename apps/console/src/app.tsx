@@ -13,6 +13,7 @@ import { Nodes } from "./views/nodes.tsx";
 import { Job, Jobs, Queues } from "./views/queues.tsx";
 import { Run } from "./views/run.tsx";
 import { Schedules } from "./views/schedules.tsx";
+import { TableRows } from "./views/table.tsx";
 import { Runs, Workflows } from "./views/workflows.tsx";
 
 type View = (props: { readonly parameters: Parameters }) => JSX.Element;
@@ -21,7 +22,7 @@ type View = (props: { readonly parameters: Parameters }) => JSX.Element;
 const sections: Readonly<Record<string, Readonly<Record<string, View>>>> = {
   Nodes: { nodes: Nodes },
   Keys: { keys: Keys, key: Key },
-  Machines: { machines: Machines, state: State },
+  Machines: { machines: Machines, state: State, table: TableRows },
   Queues: { queues: Queues, jobs: Jobs, job: Job },
   Workflows: { workflows: Workflows, runs: Runs, run: Run },
   Schedules: { schedules: Schedules },

@@ -92,7 +92,7 @@ export function StateFilter({ counts, chosen, linkOf }: FilterProps): JSX.Elemen
 
 const tones: Readonly<Record<string, string>> = {
   ...{ leader: "good", completed: "good", running: "busy", active: "busy", waiting: "busy" },
-  ...{ paused: "warn", warning: "warn", down: "bad", failed: "bad", dead: "bad", critical: "bad" },
+  ...{ paused: "warn", filling: "warn", warning: "warn", down: "bad", failed: "bad", dead: "bad", critical: "bad" },
 };
 
 export function Badge({ state }: { readonly state: string }): JSX.Element {

@@ -7,13 +7,22 @@
  * Each request has the token in its header `authorization`. Any other status than 200 comes with a Refusal.
  */
 import type { LockSummary } from "@synod/client";
-import type { MachineSummary } from "@synod/executor/internal";
+import type { MachineSummary, TableSummary } from "@synod/executor/internal";
 import type { QueueSummary, ScheduleSummary } from "@synod/jobs/internal";
 import type { JobCounts, JobState } from "@synod/jobs/internal/worker";
 import type { RunState, RunSummary, WorkflowSummary } from "@synod/workflows/internal";
 import type { StepStatus } from "@synod/workflows/internal/worker";
 
-export type { JobState, QueueSummary, ScheduleSummary, WorkflowSummary, RunState, RunSummary, StepStatus };
+export type {
+  JobState,
+  QueueSummary,
+  ScheduleSummary,
+  WorkflowSummary,
+  RunState,
+  RunSummary,
+  StepStatus,
+  TableSummary,
+};
 
 export interface Views {
   readonly session: { readonly cluster: string; readonly mayWrite: boolean };
@@ -25,6 +34,8 @@ export interface Views {
   readonly machines: { readonly machines: readonly MachineSummary[]; readonly executorNode: number };
   /** `path` is a JSON array of keys. There is no summary if it leads nowhere, and a value only if that has no entries. */
   readonly state: Page<StateRow> & { readonly summary: string | undefined; readonly value: string | undefined };
+  /** `key` is JSON: the first value of a key, or a list. There is a summary if the table exists, and a value if that is a row's whole key. */
+  readonly table: Page<TableRow> & { readonly summary: TableSummary | undefined; readonly value: string | undefined };
   readonly queues: { readonly queues: readonly QueueSummary[] };
   readonly jobs: Page<JobRow> & { readonly counts: JobCounts };
   readonly job: { readonly job?: JobRow | undefined };
@@ -101,6 +112,13 @@ export interface StateRow {
   readonly key: string | number;
   readonly label: string;
   /** The whole value, or its kind and size. */
+  readonly value: string;
+}
+
+export interface TableRow {
+  /** The parameter `key` that leads to it. */
+  readonly key: string;
+  /** The beginning of the row. */
   readonly value: string;
 }
 

@@ -1,5 +1,5 @@
 import type { StateKey } from "@synod/executor/internal";
-import { defineMachine } from "@synod/machines";
+import { defineMachine, table } from "@synod/machines";
 import { describe, expect, test } from "vitest";
 import { fromReadableJson, toReadableJson } from "../src/inspection/readable-json.ts";
 import { testCluster } from "../src/testing/index.ts";
@@ -58,6 +58,28 @@ describe("machines", () => {
     await cluster.restart({ machines: [box] });
     expect(await cluster.inspect().call("box", "drop", 2)).toBe(true);
   });
+});
+
+const hall = defineMachine(import.meta, {
+  name: "hall",
+  version: 1,
+  tables: { seats: table<{ line: number; seat: number }>()({ key: ["line", "seat"], indexes: { bySeat: ["seat"] } }) },
+  commands: { add: ({ seats }, at: number) => seats.insert({ line: Math.floor(at / 3), seat: at % 3 }) },
+});
+
+test("a table is listed and read in pages, also without its code", async () => {
+  await using cluster = testCluster({ machines: [hall] });
+  await Promise.all(numbers(7).map((at) => cluster.clientOf(hall).add(at)));
+  await cluster.restart({ machines: [] });
+  const inspector = cluster.inspect();
+  expect((await inspector.machines())[0]?.tables).toMatchObject([
+    { name: "seats", rows: 7, key: ["line", "seat"], indexes: [{ name: "bySeat", isReady: true }] },
+  ]);
+  const first = await inspector.rows("hall", "seats", { prefix: [1], limit: 2 });
+  expect(first?.rows).toEqual([0, 1].map((seat) => ({ line: 1, seat })));
+  const second = await inspector.rows("hall", "seats", { prefix: [1], after: first?.next });
+  expect(second).toEqual({ rows: [{ line: 1, seat: 2 }], next: undefined });
+  expect(await inspector.rows("hall", "stairs")).toBeUndefined();
 });
 
 describe("a state", () => {

@@ -3,6 +3,7 @@ import { linkTo, type Parameters } from "../address.ts";
 import { Live } from "../live.tsx";
 import { Heading, Pages, Search, Table, Value } from "../parts.tsx";
 import { showBytes, showCount } from "../words.ts";
+import { Tables } from "./table.tsx";
 
 type Path = readonly (string | number)[];
 
@@ -30,6 +31,7 @@ export function Machines(): JSX.Element {
               }}
               empty="There are no machines."
             />
+            <Tables machines={machines} />
           </>
         )}
       </Live>

@@ -7,6 +7,7 @@ import type { Asked } from "./request.ts";
 import { runsView, runView } from "./runs.ts";
 import type { Source } from "./source.ts";
 import { stateView } from "./state.ts";
+import { tableView } from "./table.ts";
 
 export function viewsOf(source: Source): { readonly [View in keyof Views]: (asked: Asked) => Promise<Views[View]> } {
   const { cluster, name, mayWrite, problems } = source;
@@ -23,6 +24,7 @@ export function viewsOf(source: Source): { readonly [View in keyof Views]: (aske
       executorNode: await inspector.executorNode(options),
     }),
     state: (asked) => stateView(inspector, asked),
+    table: (asked) => tableView(inspector, asked),
     queues: async ({ options }) => ({ queues: await inspector.queues(options) }),
     jobs: (asked) => jobsView(cluster, asked),
     job: (asked) => jobView(cluster.queue(asked.text("queue")), asked),

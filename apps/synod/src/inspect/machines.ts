@@ -1,4 +1,4 @@
-/** `synod machines`: lists machines, reads their states, and calls them. */
+/** `synod machines`: lists machines, reads their states and tables, and calls them. */
 import { wholeNumber } from "@synod/cli/command-line";
 import { shellWord } from "@synod/cli/output";
 import { NameNotFound } from "@synod/client/internal";
@@ -8,7 +8,18 @@ import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
-import { answering, commonFlags, dataWord, described, limitFlag, maxCompared, word, type Asking } from "./answering.ts";
+import {
+  answering,
+  commonFlags,
+  dataWord,
+  described,
+  limitFlag,
+  maxCompared,
+  requireName,
+  word,
+  type Asking,
+} from "./answering.ts";
+import { tableLines } from "./tables.ts";
 import { columns, showData, table } from "./text.ts";
 
 const machineWord = word("MACHINE", "The name of a machine");
@@ -25,9 +36,9 @@ const list = Command.make(
     });
     const lines = table(["machine", "version", "size", "timers", "commands and queries"], rows, "no machines");
     const executor = executorNode === 0 ? "the executor's node does not answer" : `executor: node ${executorNode}`;
-    return { lines: [...lines, executor], data: { machines, executorNode } };
+    return { lines: [...lines, ...tableLines(machines), executor], data: { machines, executorNode } };
   }),
-).pipe(described("lists the machines with version, size and timers, and the executor's node"));
+).pipe(described("lists the machines with version, size, timers and tables, and the executor's node"));
 
 const state = Command.make(
   "state",
@@ -79,6 +90,39 @@ async function missingKey(asking: Asking, machine: string, keys: readonly string
   return new NameNotFound(`the ${page.kind} at ${[machine, ...path].join(" ")} has no key ${key}`, key, names);
 }
 
+const rowsCommand = Command.make(
+  "rows",
+  {
+    machine: machineWord,
+    name: word("TABLE", "One of its tables"),
+    prefix: dataWord("KEY", "Only the rows whose key begins with this value, or this list of values, as JSON"),
+    after: Flag.String("after").pipe(
+      Flag.withDescription("Continue after the page that has printed this"),
+      Flag.optional,
+    ),
+    limit: limitFlag("rows", 1000),
+    ...commonFlags,
+  },
+  answering(async (asking, { machine, name, prefix, after, limit }) => {
+    const keys = Option.toArray(prefix);
+    const request = { prefix: keys.flat(), after: Option.getOrUndefined(after), limit };
+    const page = await asking.cluster.inspect().rows(machine, name, { ...request, ...asking.options });
+    if (page === undefined) throw await missingTable(asking, machine, name);
+    const lines = page.rows.length === 0 ? ["(no rows)"] : page.rows.map((row) => showData(row));
+    const words = [machine, name, ...keys.map((each) => showData(each))];
+    const more = `(more with: ${asking.commandLine(`machines rows --after ${page.next} --limit ${limit}`, ...words)})`;
+    return { lines: [...lines, ...(page.next === undefined ? [] : [more])], data: page };
+  }),
+).pipe(described("prints the rows of a table, in the order of its key", "It needs no code of the machine"));
+
+async function missingTable({ cluster, options }: Asking, machine: string, name: string): Promise<NameNotFound> {
+  const machines = await cluster.inspect().machines(options);
+  requireName(`there is no machine ${machine}`, machine, machines);
+  const names = machines.find((each) => each.name === machine)?.tables.map((each) => each.name) ?? [];
+  const hint = names.length === 0 ? "; a machine gets its tables at its first call" : "";
+  return new NameNotFound(`the machine ${machine} has no table ${name}${hint}`, name, names);
+}
+
 const call = Command.make(
   "call",
   {
@@ -100,6 +144,6 @@ function withName(failure: unknown): never {
 }
 
 export const machinesCommand = Command.make("machines").pipe(
-  described("lists machines, reads their states, and calls them"),
-  Command.withSubcommands([list, state, call]),
+  described("lists machines, reads their states and tables, and calls them"),
+  Command.withSubcommands([list, state, rowsCommand, call]),
 );

@@ -1,8 +1,14 @@
 /** What an operator can see of a cluster without the code of its users. */
 import { type QueryOptions, queryOptions, requireKnown } from "@synod/calls/internal";
-import { inspectionName, type MachineSummary, type StatePage, type StateRequest } from "@synod/executor/internal";
+import {
+  inspectionName,
+  type MachineSummary,
+  type RowsRequest,
+  type StatePage,
+  type StateRequest,
+} from "@synod/executor/internal";
 import { queues, schedules, type QueueSummary, type ScheduleSummary } from "@synod/jobs/internal";
-import { requireText, type NamePage } from "@synod/machines/internal";
+import { requireText, type NamePage, type RowPage } from "@synod/machines/internal";
 import { encodePlaces, readPlaces, type Place } from "@synod/store/internal";
 import { workflows, type WorkflowSummary } from "@synod/workflows/internal";
 import { nameIn } from "../key-value/leased-key.ts";
@@ -12,6 +18,8 @@ import type { ClusterStatus } from "../status.ts";
 import { NameNotFound } from "./name-not-found.ts";
 
 export interface StateOptions extends StateRequest, QueryOptions {}
+
+export interface RowsOptions extends Omit<RowsRequest, "table">, QueryOptions {}
 
 export interface LockClient {
   /** Its option `holder`, or its name in an election. */
@@ -74,6 +82,19 @@ export class Inspector {
     const { path, from, limit, ...query } = options;
     // The executor answers with this type.
     return (await this.#ask("state", { machine, path, from, limit }, query)) as StatePage | undefined;
+  }
+
+  /**
+   * A page of a table, in the order of its key. Resolves with undefined if there is no such machine or table. Rows are shown as they
+   * are stored, so after a deploy some may not be converted yet.
+   */
+  async rows(machine: string, table: string, options: RowsOptions = {}): Promise<RowPage<unknown> | undefined> {
+    requireText("machine", machine);
+    requireText("table", table);
+    requireKnown("rows", options, { ...queryOptions, prefix: true, after: true, limit: true });
+    const { prefix, after, limit, ...query } = options;
+    // The executor answers with this type.
+    return (await this.#ask("rows", { machine, table, prefix, after, limit }, query)) as RowPage<unknown> | undefined;
   }
 
   /** Runs a command or query by its name, and resolves with its answer. Rejects with its error, or a RangeError for a wrong name. */
