@@ -276,9 +276,15 @@ test("a node that runs without its acceptor needs a repair and no start, and lea
 
 const queue = { name: "mail", waiting: 1, delayed: 0, active: 0, dead: 0, oldestWaitingMs: 599_000 };
 const counts = { running: 1, waiting: 1, paused: 0, completed: 1, failed: 0, cancelled: 1 };
-const machine = { name: "shop", sizeBytes: 9, calls: 9, callMs: 9, aborts: 1, abortedAgoMs: 901_000 };
+const machine = { name: "shop", sizeBytes: 9, calls: 9, callMs: 9, aborts: 1, abortedAgoMs: 901_000, tables: [] };
 const figures = { epoch: 1, machines: [machine], queues: [queue], workflows: [{ name: "order", counts }] };
 const executor = { heapBytes: 89, heapLimitBytes: 100, runningMs: 4000, failedBegins: [], figures };
+
+function withIndex(duplicates: number, obstacle?: string) {
+  const indexes = [{ name: "byEmail", fields: ["email"], isUnique: true, isReady: false, duplicates }];
+  const tables = [{ name: "customers", key: ["id"], rows: 9, indexes, progress: { rows: 3, obstacle } }];
+  return { figures: { ...figures, machines: [{ ...machine, tables }] } };
+}
 
 test.each<readonly [readonly string[], Partial<NodeStatus["executor"]>]>([
   [[], {}],
@@ -286,6 +292,9 @@ test.each<readonly [readonly string[], Partial<NodeStatus["executor"]>]>([
   [["critical stuck-call 3"], { runningMs: 5000 }],
   [["critical migration 3"], { figures: undefined, failedBegins: [{ machine: "shop", version: 2, reason: "no" }] }],
   [["warning aborted-call 3"], { figures: { ...figures, machines: [{ ...machine, abortedAgoMs: 1000 }] } }],
+  [[], withIndex(0)],
+  [["critical index"], withIndex(0, "a row fails")],
+  [["warning index"], withIndex(1)],
   [["warning old-job"], { figures: { ...figures, queues: [{ ...queue, oldestWaitingMs: 600_000 }] } }],
   [
     ["warning dead-letters"],

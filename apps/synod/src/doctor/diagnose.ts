@@ -1,7 +1,8 @@
 /** The rules of `synod doctor`: a pure function from the statuses of a cluster to its problems. */
 import { showBytes } from "@synod/client/internal/prompt";
 import { named, type AnsweringNode, type Findings, type Problem, type SeenNode } from "./findings.ts";
-import { callProblems, fullShare, heapProblems, jobProblems, quotaShare, rowProblems } from "./machine-rules.ts";
+import { callProblems, fullShare, heapProblems, indexProblems, jobProblems } from "./machine-rules.ts";
+import { quotaShare, rowProblems } from "./machine-rules.ts";
 import { apartProblems, behindProblems, downProblems, membersAmong } from "./member-rules.ts";
 import { quorumProblems, releaseProblems, type Members } from "./member-rules.ts";
 import { clockProblems, diskProblems, roleProblems } from "./node-rules.ts";
@@ -30,7 +31,7 @@ export function diagnose(findings: Findings): Diagnosis {
     ...answering.flatMap((node) => [...roleProblems(node), ...diskProblems(node), ...heapProblems(node)]),
     ...answering.flatMap((node) => [...clockProblems(node), ...callProblems(node), ...jobProblems(node)]),
     ...quotaProblems(findings),
-    ...answering.flatMap((node) => [...rowProblems(node)]),
+    ...answering.flatMap((node) => [...rowProblems(node), ...indexProblems(node)]),
     ...certificateProblems(findings, answering),
     ...backupSettingProblems(members),
     ...findings.nodes.flatMap((node) => [...backupProblems(node)]),

@@ -59,6 +59,32 @@ export function* rowProblems(seen: AnsweringNode): Generator<Problem> {
   };
 }
 
+export function* indexProblems({ status }: AnsweringNode): Generator<Problem> {
+  for (const { name: machine, tables } of status.executor?.figures?.machines ?? []) {
+    for (const { name, indexes, progress } of tables) {
+      const table = `the table ${name} of the machine ${machine}`;
+      if (progress?.obstacle !== undefined) {
+        yield {
+          kind: "index",
+          severity: "critical",
+          nodes: [],
+          problem: `${table} cannot be converted or indexed: ${progress.obstacle}`,
+          remedy:
+            "After that repair, the work continues by itself. Until it ends, calls cannot use the indexes that are filling.",
+        };
+      }
+      yield* problemOf(
+        "index",
+        `${table} has duplicates`,
+        indexes.flatMap((index) =>
+          index.duplicates === 0 ? [] : `${index.duplicates} in the unique index ${index.name}`,
+        ),
+        "These rows are older than the index, and its get fails for them. List them with its page, and change or delete all but one of each.",
+      );
+    }
+  }
+}
+
 export function* callProblems({ node, status: { executor } }: AnsweringNode): Generator<Problem> {
   if (executor === undefined) return;
   for (const { machine, version, reason } of executor.failedBegins) {

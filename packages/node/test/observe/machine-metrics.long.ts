@@ -7,6 +7,7 @@ import { patient, soon } from "../patience.ts";
 import { makeFolders, newThreeNodes } from "../three-nodes.ts";
 import { broken } from "./broken-machine.ts";
 import { Reader } from "./reader.ts";
+import { notes } from "./table-machine.ts";
 
 /** The values by series, as Prometheus gets them. */
 async function scrape(node: Node | undefined): Promise<Readonly<Record<string, number>>> {
@@ -25,7 +26,7 @@ test("only the leader reports machines and queues, also while a call is stuck an
   };
   await using world = await newThreeNodes({ cluster: newClusterName(), callLimitMs: 3000 });
   await makeFolders(world);
-  const machines = [account, broken];
+  const machines = [account, broken, notes];
   const nodes = await Promise.all([1, 2, 3].map((n) => world.start(n, { machines, ...(n === 1 && { meter }) })));
   await using cluster = await world.connect();
   const ofNodes = async (series: string): Promise<unknown> =>
@@ -35,10 +36,13 @@ test("only the leader reports machines and queues, also while a call is stuck an
   await cluster.transferLeadership(1, patient);
   await cluster.queue('a "b"\n\\').add("job", patient);
   await cluster.clientOf(account).pay(1, patient);
+  await Promise.all([1, 2].map((id) => cluster.clientOf(notes).add(id, patient)));
 
   const waiting = String.raw`synod_queue_jobs{queue="a \"b\"\n\\",state="waiting"}`;
+  const rows = 'synod_table_rows{machine="notes",table="all"}';
   const age = String.raw`synod_queue_oldest_waiting_seconds{queue="a \"b\"\n\\"}`;
   await expect.poll(() => ofNodes(waiting), soon).toEqual([1, undefined, undefined]);
+  await expect.poll(() => ofNodes(rows), soon).toEqual([2, undefined, undefined]);
   await expect.poll(() => ofLeader('synod_machine_call_seconds_total{machine="account"}'), soon).toBeGreaterThan(0);
   await expect.poll(() => ofLeader('synod_thread_heap_bytes{thread="executor"}'), soon).toBeGreaterThan(0);
   await expect.poll(() => ofNodes('synod_machine_migration_failed{machine="broken"}'), soon).toContain(1);
@@ -54,6 +58,7 @@ test("only the leader reports machines and queues, also while a call is stuck an
 
   await cluster.transferLeadership(2, patient);
   await expect.poll(() => ofNodes(waiting), soon).toEqual([undefined, 1, undefined]);
+  await expect.poll(() => ofNodes(rows), soon).toEqual([undefined, 2, undefined]);
   expect(await collectedJobs()).toBe(0);
   const statuses = await Promise.all(nodes.map((node) => node.status()));
   expect(statuses.map(({ executor }) => executor?.figures?.queues.length)).toEqual([undefined, 1, undefined]);

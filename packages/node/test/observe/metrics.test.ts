@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { metrics } from "../../src/observe/metrics.ts";
-import { machineMetrics } from "../../src/observe/metrics/machines.ts";
+import { machineMetrics, rowsByTable } from "../../src/observe/metrics/machines.ts";
 import { attachMeter } from "../../src/observe/open-telemetry.ts";
 import { patient, soon } from "../patience.ts";
 import { makeFolders, newThreeNodes } from "../three-nodes.ts";
@@ -104,6 +104,15 @@ test("three nodes report the same values to Prometheus and OpenTelemetry", async
   const valuesOf = (name: string) =>
     afterwards.find(({ descriptor }) => descriptor.name === name)?.dataPoints.map(({ value }) => value);
   expect(["synod_ready", "synod_known_leader"].map(valuesOf)).toEqual([[0], [0]]);
+});
+
+test("the 100 largest tables have series of their own, and the others one together", () => {
+  const empty = { key: ["id"], indexes: [], progress: undefined };
+  const tables = Array.from({ length: 103 }, (_, at) => ({ ...empty, name: `table${at + 1}`, rows: at + 1 }));
+  expect(rowsByTable([{ name: "shop", tables }]).slice(99)).toEqual([
+    { value: 4, labels: { machine: "shop", table: "table4" } },
+    { value: 6, labels: { machine: "", table: "" } },
+  ]);
 });
 
 test("a meter without a node reports only that it is not ready, because its protocol may have no leader", async () => {

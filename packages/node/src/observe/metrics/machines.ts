@@ -4,6 +4,8 @@ import type { QueueSummary } from "@synod/jobs/internal";
 import { executorOf } from "../statuses.ts";
 import { only, type Metric } from "./metric.ts";
 
+const maxNamedTables = 100;
+
 function byMachine(valueOf: (machine: MachineReport) => number): Metric["read"] {
   return (seen) =>
     executorOf(seen)?.figures?.machines.map((each) => ({ value: valueOf(each), labels: { machine: each.name } })) ?? [];
@@ -12,6 +14,18 @@ function byMachine(valueOf: (machine: MachineReport) => number): Metric["read"] 
 function byQueue(valueOf: (queue: QueueSummary) => number): Metric["read"] {
   return (seen) =>
     executorOf(seen)?.figures?.queues.map((each) => ({ value: valueOf(each), labels: { queue: each.name } })) ?? [];
+}
+
+/** The largest tables have series of their own. The others are added up. */
+export function rowsByTable(machines: readonly Pick<MachineReport, "name" | "tables">[]): ReturnType<Metric["read"]> {
+  const all = machines
+    .flatMap(({ name: machine, tables }) =>
+      tables.map(({ name: table, rows }) => ({ value: rows, labels: { machine, table } })),
+    )
+    .toSorted((one, other) => other.value - one.value);
+  if (all.length <= maxNamedTables) return all;
+  const others = all.slice(maxNamedTables).reduce((sum, { value }) => sum + value, 0);
+  return [...all.slice(0, maxNamedTables), { value: others, labels: { machine: "", table: "" } }];
 }
 
 export const machineMetrics: readonly Metric[] = [
@@ -53,6 +67,12 @@ export const machineMetrics: readonly Metric[] = [
     type: "gauge",
     help: "The estimated memory of one machine with its timers; only on the leader.",
     read: byMachine(({ sizeBytes }) => Math.round(sizeBytes)),
+  },
+  {
+    name: "synod_table_rows",
+    type: "gauge",
+    help: "The rows of a table; only on the leader.",
+    read: (seen) => rowsByTable(executorOf(seen)?.figures?.machines ?? []),
   },
   {
     name: "synod_machine_calls_total",
