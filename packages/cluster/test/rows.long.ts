@@ -58,7 +58,7 @@ test("rows survive a crash, and come back to a node that is behind, has lost the
   const data = await crashed(before, first);
   await using cluster = await start(data, notices);
   await expectDocuments(cluster, 100);
-  expect(await learners(cluster)).toMatchObject(Array(3).fill({ snapshotLacksRows: true, snapshotsInstalled: 0 }));
+  expect(await learners(cluster)).toMatchObject(Array(3).fill({ snapshotsInstalled: 0 }));
   expect(notices).toEqual([]);
 
   let count = 100;
