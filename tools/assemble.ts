@@ -35,8 +35,9 @@ const starts = [
   "command/dist/main.js",
   "test-tools/dist/bench/goals/measured-program.js",
   ...filesIn(unfinished, "*/dist/**/{worker,*-worker,*-thread}.js"),
-  // An executor imports this machine. It comes last, because other scripts contain it.
+  // An executor imports these machines. They come last, because other scripts contain them.
   "test-tools/dist/bench/bank.js",
+  "test-tools/dist/torture/tables/bank.js",
 ];
 const made = new Set(filesIn(unfinished, "*/bin/*.js").map((path) => join(unfinished, path)));
 const make = async (folder: string, files: readonly string[], others: readonly string[]): Promise<void> => {

@@ -55,6 +55,25 @@ test("a peer that is killed and wiped replaces its node without any command", as
   expect({ code, stderr, violations, faults }).toEqual({ code: 0, stderr: "", violations: [], faults: { wipe: 1 } });
 });
 
+test("tables lose nothing when a node is killed in a commit, and its file of rows is deleted", async () => {
+  const faults = ["--faults", "kill-in-commit,lose-rows", "--loopback"];
+  const { code, stdout, stderr } = await run([
+    "torture",
+    "--tables",
+    "5",
+    "--minutes",
+    "0.01",
+    "--seed",
+    "32",
+    ...faults,
+    "--json",
+  ]);
+  const report: TortureReport = JSON.parse(stdout);
+  expect({ code, stderr, violations: report.violations }).toEqual({ code: 0, stderr: "", violations: [] });
+  expect(report).toMatchObject({ faults: { "kill-in-commit": 1, "lose-rows": 1 }, tables: { audits: 3 } });
+  expect(report.tables?.transfers).toBeGreaterThan(0);
+});
+
 test("a run without any possible fault says why", async () => {
   const { code, stdout, stderr } = await run(["torture", "--faults", "wipe", "--loopback"]);
   expect({ code, stdout }).toEqual({ code: 1, stdout: "" });

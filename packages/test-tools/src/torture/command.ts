@@ -43,6 +43,11 @@ export const tortureCommand = Command.make(
       ),
       Flag.withDefault(false),
     ),
+    tables: wholeNumber("tables", 1, 100_000).pipe(
+      Flag.withMetavar("MIB"),
+      Flag.withDescription("Also transfer money in tables, beside this many MiB of other rows"),
+      Flag.optional,
+    ),
     faults: Flag.String("faults").pipe(
       Flag.withMetavar("NAME,..."),
       Flag.filterMap(readFaults, () => `some of ${faultNames.join(", ")}`),
@@ -65,7 +70,7 @@ export const tortureCommand = Command.make(
     json,
   },
   Effect.fnUntraced(
-    function* ({ seed, data, loopback, ...settings }) {
+    function* ({ seed, tables, data, loopback, ...settings }) {
       // The code for the test is loaded only by this command.
       const { canIsolate, isIsolated, runIsolated } = yield* Effect.promise(() => import("./network/isolation.ts"));
       if (!loopback && !isIsolated && canIsolate()) return yield* runIsolated;
@@ -73,6 +78,7 @@ export const tortureCommand = Command.make(
       yield* torture({
         ...settings,
         seed: Option.getOrElse(seed, () => Date.now() % 1_000_000),
+        ballastBytes: Option.getOrElse(tables, () => 0) * 2 ** 20,
         data: Option.getOrUndefined(data),
       });
     },

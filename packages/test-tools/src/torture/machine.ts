@@ -27,6 +27,7 @@ const etcdHistory = ["--etcd-history-seconds", "86400"] as const;
 export class Machine {
   readonly number: number;
   readonly #network: Network;
+  readonly #flags: readonly string[];
   #tenant: MachineNode | undefined;
   #process: NodeProcess | undefined;
   #failure: string | undefined;
@@ -35,9 +36,11 @@ export class Machine {
   /** Pending while a fault changes the files of the node. */
   #downtime: Promise<unknown> = Promise.resolve();
 
-  constructor(number: number, network: Network) {
+  /** @param flags for each node of this machine */
+  constructor(number: number, network: Network, flags: readonly string[]) {
     this.number = number;
     this.#network = network;
+    this.#flags = flags;
   }
 
   /** The node on this machine; undefined when there is none. */
@@ -61,7 +64,7 @@ export class Machine {
     this.#tenant = tenant;
     this.#isDismissed = false;
     // The port for health and metrics is not used, so any free one will do.
-    const words = ["node", "--observe", "127.0.0.1:0", ...sizes, ...flags];
+    const words = ["node", "--observe", "127.0.0.1:0", ...sizes, ...this.#flags, ...flags];
     if (etcd !== undefined) words.push("--etcd", etcd, ...etcdHistory);
     this.#process = new NodeProcess({
       command: this.#network.on(this.number, killedWithParent(withClock(folder, synodCommand(...words)))),

@@ -3,6 +3,7 @@
 import type { CoordinationTally } from "./coordination-load.ts";
 import type { EtcdTally } from "./etcd/recorder.ts";
 import type { LockTally } from "./lock-load.ts";
+import type { TableTally } from "./tables/table-load.ts";
 import type { WatchTally } from "./watch-load.ts";
 
 /** The output of `--json`. */
@@ -31,6 +32,8 @@ export interface TortureReport {
   readonly coordination: CoordinationTally;
   /** The results of the clients of etcd's protocol, with `--etcd`. They are not part of the other figures. */
   readonly etcd?: EtcdTally;
+  /** The results of the clients of tables, with `--tables`. They are not part of the other figures either. */
+  readonly tables?: TableTally;
   readonly rounds: number;
   readonly leaderChanges: number;
   /** The longest time in which no client was answered. */
@@ -60,7 +63,7 @@ export function showLine({ seconds, operations, faults, longestSilenceMs, etcd }
 }
 
 export function showReport(report: TortureReport): string {
-  const { faults, impossible, failures, violations, schedule, undecidedKeys, locks, watches, etcd } = report;
+  const { faults, impossible, failures, violations, schedule, undecidedKeys, locks, watches, etcd, tables } = report;
   const { places, groups, missed, entries } = report.coordination;
   const rows: readonly (readonly [string, string])[] = [
     ["operations", `${report.operations}, ${report.answered} of them answered`],
@@ -72,6 +75,7 @@ export function showReport(report: TortureReport): string {
       `${places} places taken; ${groups} groups passed, ${missed} missed; ${entries} entries made and ended`,
     ],
     ...(etcd === undefined ? [] : etcdRows(etcd)),
+    ...(tables === undefined ? [] : [["tables", showTables(tables)] as const]),
     ["faults", `${showCounts(faults) || "none"}, in ${report.rounds} rounds`],
     ...(report.unused.length === 0 ? [] : [["faults that never happened", report.unused.join(", ")] as const]),
     ...Object.entries(impossible).map(([name, why]) => [`no ${name}`, why] as const),
@@ -108,6 +112,10 @@ function etcdRows({
     ["etcd: history", `${revisions} revisions, ${events} watch events, ${unknown} calls with an unknown outcome`],
     ...(undecided === 0 ? [] : [["etcd: too old to be judged", `${undecided} answers`] as const]),
   ];
+}
+
+function showTables({ transfers, unanswered, audits }: TableTally): string {
+  return `${transfers} transfers acknowledged, ${unanswered} not answered; ${audits} audits of a node passed`;
 }
 
 function showCounts(counts: Readonly<Record<string, number>>): string {

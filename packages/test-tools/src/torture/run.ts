@@ -17,6 +17,7 @@ import { runHolder } from "./lock-load.ts";
 import type { TortureReport } from "./report.ts";
 import type { Machine } from "./machine.ts";
 import { Schedule, showStrike, type Strike } from "./schedule.ts";
+import { TableLoad } from "./tables/table-load.ts";
 import { Tally } from "./tally.ts";
 import { wait } from "./until.ts";
 import { runWriter, WatchingClient, type Written } from "./watch-load.ts";
@@ -28,6 +29,8 @@ export interface RunOptions {
   readonly nodes: number;
   /** Whether clients of etcd's protocol take part. */
   readonly etcd: boolean;
+  /** 0 in a run without tables. */
+  readonly ballastBytes: number;
   /** Describes the network. */
   readonly network: string;
   /** The faults to inject, at least one. */
@@ -60,6 +63,7 @@ export class Run {
   readonly #watches = { changes: 0, missed: 0 };
   readonly #coordination = { places: 0, groups: 0, missed: 0, entries: 0 };
   readonly #etcd = newEtcdTally();
+  readonly #tables = { transfers: 0, unanswered: 0, audits: 0 };
   #auditor: Auditor | undefined;
   #longestRecoveryMs = 0;
   #machines: readonly Machine[] = [];
@@ -89,6 +93,11 @@ export class Run {
     const load = new AbortController();
     const { randomness, minutes } = this.#options;
     const last = AbortSignal.any([signal, load.signal]);
+    const tables =
+      world.ballastBytes > 0 ? new TableLoad(world, randomness.stream("tables"), this.#tables, signal) : undefined;
+    await this.#useTables(tables?.fill(), signal);
+    this.#tally.endRest();
+    const paying = this.#useTables(tables?.run(last), signal);
     const etcd = await this.#openEtcd(world, signal);
     const working = Array.from({ length: etcd ? clients.besideEtcd : clients.alone }, (_, index) =>
       runClient(ground, randomness.stream("client", index), last),
@@ -120,6 +129,10 @@ export class Run {
     const schedule = new Schedule(randomness.stream("schedule"), this.#options.faults, places);
     while (performance.now() < until && !signal.aborted) {
       const strikes = schedule.next();
+      if (strikes.length === 0) {
+        await wait(until - performance.now(), signal);
+        break;
+      }
       this.#rounds.push(strikes);
       await Promise.all(strikes.map((strike) => this.#strike(strike, world, signal)));
       await this.#recover(ground, signal);
@@ -128,12 +141,38 @@ export class Run {
         .catch((failure: unknown) => this.#fails("after the faults", failure, signal));
     }
     load.abort();
-    await Promise.all([...working, ...holding, watching, ...coordinating, judged]);
+    await Promise.all([...working, ...holding, watching, ...coordinating, judged, paying]);
     this.#history.endPart();
     beside.abort();
     await Promise.all([audits, watch]);
-    const lost = await auditor.readAll(signal);
-    if (lost !== undefined) this.find(lost);
+    const readAll = async (): Promise<void> => {
+      const lost = await auditor.readAll(signal);
+      if (lost !== undefined) this.find(lost);
+      await this.#useTables(tables?.audit(), signal);
+      this.#tally.endRest();
+      if (!signal.aborted) this.#log("all data was read");
+    };
+    await readAll();
+    for (const strike of schedule.disasters()) {
+      if (signal.aborted) return;
+      await this.#survive(strike, world, tables, signal);
+      await readAll();
+    }
+  }
+
+  /** A disaster is a round of its own, in which only the clients of tables work. */
+  async #survive(strike: Strike, world: World, tables: TableLoad | undefined, signal: AbortSignal): Promise<void> {
+    const over = new AbortController();
+    const load = faults[strike.fault].losesLastWrites ? undefined : tables?.run(AbortSignal.any([signal, over.signal]));
+    const paying = this.#useTables(load, signal);
+    this.#rounds.push([strike]);
+    await this.#strike(strike, world, signal);
+    over.abort();
+    await paying;
+  }
+
+  async #useTables(work: Promise<void> | undefined, signal: AbortSignal): Promise<void> {
+    await work?.catch((failure: unknown) => this.#fails("the tables", failure, signal));
   }
 
   async #openEtcd({ tls }: World, stop: AbortSignal): Promise<EtcdLoad | undefined> {
@@ -194,6 +233,7 @@ export class Run {
       watches: { ...this.#watches },
       coordination: { ...this.#coordination },
       ...(this.#options.etcd && { etcd: structuredClone(this.#etcd) }),
+      ...(this.#options.ballastBytes > 0 && { tables: { ...this.#tables } }),
       rounds: this.#rounds.length,
       leaderChanges: this.#leaderChanges,
       longestSilenceMs: Math.round(tally.longestSilenceMs),

@@ -23,20 +23,34 @@ const longestMs = 8000;
 export class Schedule {
   readonly #randomness: Randomness;
   readonly #names: readonly FaultName[];
+  readonly #disasters: readonly FaultName[];
   readonly #machines: readonly number[];
   /** The faults that are still to come before any fault is repeated. */
   #left: FaultName[] = [];
 
   constructor(randomness: Randomness, names: readonly FaultName[], machines: readonly number[]) {
     this.#randomness = randomness;
-    this.#names = names;
+    this.#names = names.filter((name) => !faults[name].isDisaster);
+    this.#disasters = names.filter((name) => faults[name].isDisaster);
     this.#machines = machines;
   }
 
+  /** Empty if all faults are disasters. */
   next(): readonly Strike[] {
+    if (this.#names.length === 0) return [];
     const count = this.#randomness.integer(1, mostStrikes);
     const strikes = Array.from({ length: count }, () => this.#strike());
     return strikes.toSorted((one, other) => one.afterMs - other.afterMs);
+  }
+
+  /** The faults that follow the last round, one after the other. */
+  disasters(): readonly Strike[] {
+    return this.#disasters.map((fault) => ({
+      fault,
+      machines: this.#randomness.sample(this.#machines, faults[fault].machines),
+      afterMs: this.#randomness.integer(shortestMs, mostDelayMs),
+      forMs: 0,
+    }));
   }
 
   #strike(): Strike {

@@ -19,6 +19,11 @@ export class Tally {
     this.#answeredAt = performance.now();
   }
 
+  /** No client has asked since the last answer, so that time is no silence. */
+  endRest(): void {
+    this.#answeredAt = performance.now();
+  }
+
   failed({ name }: Error): void {
     this.#operations += 1;
     this.#failures.set(name, (this.#failures.get(name) ?? 0) + 1);

@@ -22,6 +22,8 @@ export interface TortureSettings {
   readonly nodes: number;
   readonly etcd: boolean;
   readonly peers: boolean;
+  /** 0 in a run without tables. */
+  readonly ballastBytes: number;
   readonly faults: readonly FaultName[];
   /** The folder for all files of the run. By default, a temporary folder that is kept only if a rule was broken. */
   readonly data: string | undefined;
@@ -43,7 +45,8 @@ export const torture = Effect.fnUntraced(function* (
   };
   const report = yield* Effect.scoped(
     Effect.gen(function* () {
-      const world = yield* openWorld(folder.path, settings);
+      const hasBackup = settings.ballastBytes > 0 && settings.faults.includes("restore");
+      const world = yield* openWorld(folder.path, { ...settings, hasBackup });
       const chosen = yield* chooseFaults(settings.faults, world);
       const randomness = new Randomness(settings.seed);
       const run = new Run({ ...settings, ...chosen, network: world.network.about, folder: folder.path, randomness });

@@ -3,6 +3,7 @@ import { connect, type RemoteCluster } from "@synod/client";
 import { addNode } from "@synod/node/init";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { createSecureContext, type SecureContext } from "node:tls";
 import type { ProgramError } from "@synod/cli/failure";
@@ -13,13 +14,18 @@ import { openLoopback } from "./network/loopback.ts";
 import { openNamespaces } from "./network/namespaces.ts";
 import type { Network } from "./network/network.ts";
 import { configured, planNodes, planPeers } from "./plans.ts";
-import { mountSmallDisk, unmountSmallDisk } from "./small-disk.ts";
+import { mountSmallDisk } from "./small-disk.ts";
+import { bankFile } from "./tables/bank.ts";
 import { Turns } from "./turns.ts";
 
 export interface World {
   readonly network: Network;
   /** Whether the nodes were started with `--peers`. */
   readonly hasPeers: boolean;
+  /** The size of the ballast in the tables; 0 in a run without tables. */
+  readonly ballastBytes: number;
+  /** The folder of the continuous backup, if the nodes write one. */
+  readonly backup: string;
   /** The machines whose nodes are members. */
   readonly machines: readonly Machine[];
   /** A machine that has a node only sometimes. */
@@ -33,20 +39,33 @@ export interface World {
   settle(machine: Machine): Promise<number>;
 }
 
+interface WorldSettings {
+  readonly nodes: number;
+  readonly etcd: boolean;
+  readonly peers: boolean;
+  readonly ballastBytes: number;
+  readonly hasBackup: boolean;
+}
+
 /** How long to wait for the start of the nodes, in milliseconds. On a small machine, the processes delay each other. */
 const startMs = 120_000;
 
 export const openWorld = Effect.fnUntraced(function* (
   folder: string,
-  { nodes, etcd: servesEtcd, peers: hasPeers }: Readonly<{ nodes: number; etcd: boolean; peers: boolean }>,
+  { nodes, etcd: servesEtcd, peers: hasPeers, ballastBytes, hasBackup }: WorldSettings,
 ): Effect.fn.Return<World, ProgramError, Scope.Scope> {
   const numbers = Array.from({ length: nodes + 1 }, (_, index) => index + 1);
   const network = yield* isIsolated ? openNamespaces(folder, numbers) : openLoopback(folder, numbers);
-  const disks: string[] = [];
-  yield* Effect.addFinalizer(() => Effect.promise(async () => void (await Promise.all(disks.map(unmountSmallDisk)))));
+  const unmounts: (() => Promise<unknown>)[] = [];
+  yield* Effect.addFinalizer(() =>
+    Effect.promise(async () => void (await Promise.all(unmounts.map((each) => each())))),
+  );
+  const backup = join(folder, "backup");
+  if (hasBackup) yield* attempt(() => mkdir(backup));
+  const flags = [...(ballastBytes > 0 ? ["--machines", bankFile] : []), ...(hasBackup ? ["--backup", backup] : [])];
   const all = yield* Effect.forEach(numbers, (number) =>
     Effect.acquireRelease(
-      Effect.sync(() => new Machine(number, network)),
+      Effect.sync(() => new Machine(number, network, flags)),
       (machine) => Effect.promise(() => machine.stop()),
     ),
   );
@@ -54,11 +73,7 @@ export const openWorld = Effect.fnUntraced(function* (
   const machines = all.slice(0, -1);
   if (spare === undefined) return yield* Effect.die(new RangeError("no machines"));
   const moveIn = async (machine: Machine, tenant: MachineNode): Promise<void> => {
-    if (network.isAlone) {
-      const data = join(tenant.folder, "data");
-      await mountSmallDisk(data);
-      disks.push(data);
-    }
+    if (network.isAlone) unmounts.push(await mountSmallDisk(join(tenant.folder, "data"), ballastBytes));
     machine.settle({ ...tenant, etcd: servesEtcd ? tenant.etcd : undefined });
   };
 
@@ -91,5 +106,5 @@ export const openWorld = Effect.fnUntraced(function* (
   const keys = settings.tls;
   const tls =
     keys === "plain" ? undefined : createSecureContext({ ca: keys.authority, cert: keys.certificate, key: keys.key });
-  return { network, hasPeers, machines, spare, cluster, tls, changes: new Turns(), settle };
+  return { network, hasPeers, ballastBytes, backup, machines, spare, cluster, tls, changes: new Turns(), settle };
 });

@@ -11,8 +11,9 @@ export const full: Fault = {
   async begin({ hasPeers, changes }, [{ tenant }]) {
     if (tenant === undefined) return async () => undefined;
     const filler = join(tenant.folder, "data", "filler");
-    // `cat` ends with an error when there is no room left, which is ignored.
-    const fill = () => runTool("sh", "-c", 'cat /dev/zero > "$0" 2>/dev/null || true', filler);
+    // Both programs end with an error when there is no room left, which is ignored. The first is quick on a large disk.
+    const script = '(fallocate --length 1T "$0"; cat /dev/zero >> "$0") 2>/dev/null || true';
+    const fill = () => runTool("sh", "-c", script, filler);
     // A peer that was just wiped does not start on a full disk.
     await (hasPeers ? changes.run(fill) : fill());
     return () => rm(filler, { force: true });

@@ -8,10 +8,12 @@ import { until } from "../until.ts";
 import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
 
-export const wipe = lossOfData("a peer is killed, wiped and started again, and must replace its node", async (data) => {
-  // The folder itself may be a mounted disk.
+export const wipe = lossOfData("a peer is killed, wiped and started again, and must replace its node", empty);
+
+/** The folder itself may be a mounted disk. */
+export async function empty(data: string): Promise<void> {
   for (const name of await readdir(data)) await rm(join(data, name), { recursive: true, force: true });
-});
+}
 
 export const damage = lossOfData(
   "the newest file of a peer's log is damaged, and the peer must replace its node",
@@ -34,7 +36,7 @@ function lossOfData(about: string, lose: (data: string, node: number) => Promise
       // Three nodes do not survive two lost disks. So the next one is lost only after the last node was replaced.
       await world.changes.run(async () => {
         if (signal.aborted) return;
-        const old = await nodeOfPeer(machine);
+        const old = await nodeOf(world, machine);
         await machine.whileDown(() => lose(dataOf(machine), old));
         await healed(world, machine, old, signal);
       });
@@ -56,11 +58,12 @@ export async function healed({ cluster, machines }: World, machine: Machine, old
   );
 }
 
-export async function nodeOfPeer(machine: Machine): Promise<number> {
+export async function nodeOf({ hasPeers }: World, machine: Machine): Promise<number> {
+  if (!hasPeers) return machine.tenant?.node ?? 0;
   return Number(Object(JSON.parse(await readFile(join(dataOf(machine), "peer.json"), "utf8"))).node);
 }
 
-function dataOf({ tenant, number }: Machine): string {
+export function dataOf({ tenant, number }: Machine): string {
   if (tenant === undefined) throw new RangeError(`machine ${number} has no node`);
   return join(tenant.folder, "data");
 }

@@ -15,6 +15,11 @@ export const faultNames = [
   "old-folder",
   "wipe",
   "damage",
+  "kill-in-commit",
+  "lose-rows",
+  "damage-rows",
+  "restore",
+  "recover",
 ] as const;
 
 export type FaultName = (typeof faultNames)[number];

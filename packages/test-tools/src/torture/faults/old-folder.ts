@@ -6,7 +6,7 @@ import { cp, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Fault } from "./fault.ts";
-import { healed, nodeOfPeer } from "./healing.ts";
+import { healed, nodeOf } from "./healing.ts";
 import { replaceNode } from "./members.ts";
 
 /** How long the node continues after the copy was made. It makes further promises in that time. */
@@ -24,7 +24,7 @@ export const oldFolder: Fault = {
     await world.changes.run(async () => {
       const { tenant } = machine;
       if (tenant === undefined || signal.aborted) return;
-      const node = world.hasPeers ? await nodeOfPeer(machine) : tenant.node;
+      const node = await nodeOf(world, machine);
       const data = join(tenant.folder, "data");
       const folder = join(data, `node-${node}`);
       // Another fault may fill the disk of the node at the same time.
