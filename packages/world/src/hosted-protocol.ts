@@ -9,10 +9,11 @@ import { fullMachinesCast, machineCast, tableCast } from "./machines/machine-cas
 const jobsChance = 1 / 5;
 /** The probability of machines, on that condition. */
 const machinesChance = 1 / 8;
+/** The share of these runs whose machine has a table. */
+const tablesChance = 1 / 2;
 /** The probability of a full store, on that condition. */
 const fullStoreChance = 1 / 12;
 const fullMachinesChance = 1 / 12;
-const tablesChance = 1 / 5;
 
 const situations = {
   "batches-undone": "an executor loses its epoch before its batches are chosen",
@@ -49,10 +50,10 @@ export function newHostedProtocol(parts: Partial<HostingParts & FullStoreParts> 
       if (asked.some((each) => each !== undefined) || setting.isMild || setting.longValues)
         return protocol.cast(setting);
       if (!setting.membersChange && randomness.stream("jobs").chance(jobsChance)) return jobCast(setting, [], parts);
-      if (randomness.stream("executors").chance(machinesChance)) return machineCast(setting, parts);
+      if (randomness.stream("executors").chance(machinesChance))
+        return (randomness.stream("tables").chance(tablesChance) ? tableCast : machineCast)(setting, parts);
       if (randomness.stream("full-store").chance(fullStoreChance)) return fullStoreCast(setting, parts);
       if (randomness.stream("full-machines").chance(fullMachinesChance)) return fullMachinesCast(setting, parts);
-      if (randomness.stream("tables").chance(tablesChance)) return tableCast(setting, parts);
       return protocol.cast(setting);
     },
   };

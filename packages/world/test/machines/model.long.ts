@@ -47,7 +47,11 @@ function withTurns(change: (turn: Turn, count: number) => Turn): Partial<Hosting
 }
 
 test.for<[string, Parameters<typeof withTurns>[0], string]>([
-  ["forgets its machines", (turn, count) => (count === 20 ? { ...turn, isFresh: true } : turn), "versions"],
+  [
+    "forgets its machines",
+    (turn, count) => (count < 20 ? turn : { ...turn, isFresh: count === 20, place: undefined }),
+    "versions",
+  ],
   ["runs a request twice", (turn) => ({ ...turn, requests: [...turn.requests, ...turn.requests] }), "once"],
 ])("the checkers find an executor that %s", ([, change, checker]) => {
   expect(runOf({ seed: 1, faults: ["none"] }, withTurns(change)).violation?.checker).toBe(checker);
