@@ -1,10 +1,11 @@
 /**
  * Exhibits: an executor runs ahead of the log, and what it has done counts too early, or on another state.
  */
-import { Dispatcher, type ExecutorLink, batchKind } from "@synod/executor/internal";
+import { Dispatcher, type ExecutorLink, batchKind, keySpace } from "@synod/executor/internal";
 import { StoreWithMachines } from "@synod/node-state/internal";
+import type { Row, RowView } from "@synod/rows/internal";
 import { ByteReader, type ByteWriter } from "@synod/wire";
-import { newHostedProtocol } from "@synod/world/internal/protocols";
+import { DiskRows, newHostedProtocol } from "@synod/world/internal/protocols";
 import type { Exhibit } from "../exhibit.ts";
 import { changed } from "../parts/changed.ts";
 
@@ -80,17 +81,19 @@ const migratedTwice: Exhibit = {
     "with the state, so that each version begins once.",
   source: "Rae et al. 2013, Online, Asynchronous Schema Change in F1, §2: the schema is stored with the data",
   simulation: changed(newHostedProtocol, {
-    newMachine: (store, host) =>
-      new (class extends StoreWithMachines {
-        override apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
-          const before = Array.from(this.data?.names ?? [], (name) => ({
-            name,
-            ...this.data?.summaryOf(name),
-          }));
-          super.apply(command, reply, slot);
-          for (const { name, version } of before) Object.assign(this.data?.summaryOf(name) ?? {}, { version });
+    rowStore: (options) =>
+      new (class extends DiskRows {
+        override view(): RowView {
+          const view = super.view();
+          // The head of a journal begins with the version.
+          const ofFirstVersion = (head: Row): Row => ({ ...head, value: `\x01${head.value.slice(1)}` });
+          return {
+            ...view,
+            range: (from, ...rest) =>
+              view.range(from, ...rest).map((row) => (from === keySpace.head ? ofFirstVersion(row) : row)),
+          };
         }
-      })(store, host),
+      })(options),
   }),
 };
 
