@@ -53,6 +53,7 @@ const maxTurnMs = 10;
 
 /** Snapshots have all rows for this long after another node or a backup has wanted one. */
 const wantedMs = 60_000;
+const sparingMs = 10_000;
 
 interface ReplicaState {
   readonly rows: ReplicaRows | undefined;
@@ -109,6 +110,8 @@ export class SnapshotWriting<Message, Entry> {
   /** Whether the newest snapshot relies on this node's store for its rows. */
   lacksRows = false;
   #wantsRowsUntilMs = -Infinity;
+  /** After a snapshot did not fit, the next ones leave the rows out, so that they shorten the log. */
+  #sparesRoomUntilMs = -Infinity;
   readonly #reserve = new LogReserve();
   /** Whether somebody waits until the log is dropped up to the next snapshot. */
   #isAwaited = false;
@@ -202,7 +205,10 @@ export class SnapshotWriting<Message, Entry> {
   }
 
   get #needsRows(): boolean {
-    return this.#state.rows?.isInSnapshots !== false || (this.#options.nowMs?.() ?? 0) < this.#wantsRowsUntilMs;
+    const nowMs = this.#options.nowMs?.() ?? 0;
+    return (
+      this.#state.rows?.isInSnapshots !== false || (nowMs < this.#wantsRowsUntilMs && nowMs >= this.#sparesRoomUntilMs)
+    );
   }
 
   get #isIntervalOver(): boolean {
@@ -330,6 +336,7 @@ export class SnapshotWriting<Message, Entry> {
     this.withoutRoom += 1;
     if (!this.lacksRoom) this.#options.lacksRoom?.(failure);
     this.lacksRoom = true;
+    if (this.#writing?.hasRows !== false) this.#sparesRoomUntilMs = (this.#options.nowMs?.() ?? 0) + sparingMs;
     this.#report(this.#reserve.release());
     this.#goOnWithout();
     // There may be room again soon, but the next snapshot of a large state would be due only much later. So it is made

@@ -2,7 +2,8 @@
 import { addressOf } from "@synod/protocol";
 import { BlockWriter, MemoryRows, ReplicaRows, RowSum, sizeOfRow } from "@synod/rows/internal";
 import { newKeyValueMachine } from "@synod/store";
-import { expect, test } from "vitest";
+import { StorageError } from "@synod/storage";
+import { expect, test, vi } from "vitest";
 import { LearnerStage } from "./learner-stage.ts";
 
 const rowBytes = 100_000;
@@ -33,6 +34,21 @@ test("a separate node keeps as much log as its rows take, however often it write
   expect(stage.replication.status()).toMatchObject({ snapshotLacksRows: true, snapshotSlot: 302 });
   expect(keptSlots()).toBeGreaterThan((0.9 * rowBytes) / valueBytes);
   expect(keptSlots()).toBeLessThan((1.1 * rowBytes) / valueBytes);
+});
+
+test("after a snapshot with rows did not fit, one without them shortens the log", () => {
+  const { stage } = newStage(true);
+  vi.spyOn(stage.snapshots, "begin").mockImplementationOnce(() => {
+    throw new StorageError("full", "snapshots", "no room");
+  });
+  stage.replication.snapshot(true);
+  stage.fill(2, valueBytes);
+  stage.work();
+  expect(stage.replication.status()).toMatchObject({
+    snapshotsWithoutRoom: 1,
+    snapshotLacksRows: true,
+    snapshotSlot: 304,
+  });
 });
 
 test("a requested snapshot drops the reserve", () => {
