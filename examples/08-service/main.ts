@@ -31,9 +31,9 @@ const instances = peers.map((peer, index) => {
     started: once(createInterface(child.stdout), "line"),
     ended: once(child, "exit").then(async ([code]) => assert(!code, await log)),
     // The service answers 503 if the cluster is too slow, as during an election. Its requests can be repeated.
-    async post(path: string) {
-      const send = () => fetch(`http://127.0.0.1:${ports[index]}/${path}`, { method: "POST" });
-      for (let status = 503; status === 503;) ({ status } = await send());
+    async post(path: string): Promise<string> {
+      const response = await fetch(`http://127.0.0.1:${ports[index]}/${path}`, { method: "POST" });
+      return response.status === 503 ? this.post(path) : response.text();
     },
   };
 });
@@ -51,11 +51,14 @@ const shipped = once(provider, "ship");
 
 await Promise.all(instances.map(({ started }) => started));
 // This instance may be the one that dies, so there may be no answer.
-await Promise.allSettled([instances[0]?.post("order/ada/12")]);
+await Promise.allSettled([instances[0]?.post("order/first/12/ada")]);
 await charged;
-await instances.find(({ child }) => !child.killed)?.post("confirm/ada");
+const survivor = instances.find(({ child }) => !child.killed);
+assert(survivor);
+await survivor.post("confirm/first");
 await shipped;
 assert.equal(new Set(chargeKeys).size, 1);
+assert.match(await survivor.post("history/ada"), /"id":"first"/);
 console.log(
   "an instance was killed during the charge; the others repeated it with the same key, and shipped the order",
 );

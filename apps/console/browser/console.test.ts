@@ -204,6 +204,29 @@ test.concurrent("shows nothing without its token, and offers no actions with rea
   expect((await fetch(`${origin}/api/cancel-run`, { method: "POST", headers, body })).status).toBe(403);
 });
 
+// Its runs would push those of the tests above off their first page.
+test("the rows of a table come in pages, stay text, and fit a phone", async () => {
+  await using visited = await visit(shop.link, 360);
+  const { page, follow, press, see } = visited;
+  const customer = `<img src=x onerror=alert(1)>${"w".repeat(200)}`;
+  await shop.post("/order/taken/20");
+  const ids = Array.from({ length: 50 }, (_, index) => `z${100 + index}`);
+  await Promise.all(ids.map((id) => cluster.inspect().call("shop", "place", { id, customer, seat: "20" })));
+  await follow("Machines");
+  await see("byCustomer (customer, at)");
+  await follow("orders");
+  await see(/^5\d rows, with the key id/);
+  await follow("Next page");
+  await see("z149");
+  expect(await page.locator("img").count()).toBe(0);
+  expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(360);
+  await follow('"z149"');
+  await see(customer);
+  await page.getByLabel("Key, as JSON").fill('"taken"');
+  await press("Find");
+  await see('"customer": "guest"');
+});
+
 test("shows nodes and findings, and says when the cluster does not answer, until it does again", async () => {
   await using visited = await visit();
   const { page, open, see } = visited;

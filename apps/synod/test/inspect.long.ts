@@ -156,12 +156,21 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
   expect(await valueOf("machines call seats hold", JSON.stringify(evil))).toBe(true);
   const firstPage = await printing("machines state seats --limit 1", /^\(set of size 2\)\n {2}0 +"1"\n\(more/);
   expect((await follow(firstPage)).stdout).toBe('(set of size 2)\n  1  "\\u001b[2J\\u009b\\n"\n');
+  await valueOf("machines call shop place", JSON.stringify({ id: "bob", customer: evil, seat: "1" }));
+  await printing("runs show checkout bob", /^state +completed$/m);
+  await printing("machines list", /^shop orders +2 +id +byCustomer \(customer, at\)$/m);
+  const firstRow = await printing("machines rows shop orders --limit 1", /^{"id":"ada".*"status":"open"}\n\(more/);
+  expect((await follow(firstRow)).stdout).toMatch(/^{"id":"bob".*"status":"sold out"}\n$/);
+  expect(await valueOf("machines rows shop orders", '"bob"')).toMatchObject({ rows: [{ customer: evil }] });
   expect(await valueOf("jobs show mails first")).toMatchObject({
     state: "dead",
     data: { $map: [[evil, { $bigint: "1" }]] },
   });
   const reads = ["locks", "schedules", "jobs list mails", "jobs show mails first", "machines call seats taken"];
-  for (const line of [...reads, "machines state seats 1"].flatMap((each) => [each, `${each} --json`])) {
+  for (const line of [...reads, "machines state seats 1", "machines rows shop orders"].flatMap((each) => [
+    each,
+    `${each} --json`,
+  ])) {
     const { stdout } = await synod(line);
     expect(stdout, line).toMatch(/\\(x|u00)1b/);
     expect(stdout.replaceAll("\n", ""), line).not.toMatch(/\p{Cc}/u);
@@ -170,6 +179,9 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
   const refusals: readonly (readonly [line: string, code: number, message: string])[] = [
     ["machines state seat 0", 2, "there is no machine seat; did you mean seats?"],
     ["machines state synod/queues byName mail jobs", 2, "has no key mail; did you mean mails?"],
+    ["machines rows shp orders", 2, "there is no machine shp; did you mean shop?"],
+    ["machines rows shop order", 2, "has no table order; did you mean orders?"],
+    ["machines rows shop orders --after nonsense", 1, "after: expected the next of a page"],
     ["machines call seats hodl", 2, "has no command or query hodl; did you mean hold?"],
     ["machines call seats hold A1", 1, "INPUT: expected JSON"],
     ["machines call synod/queues expire {}", 1, "synod/queues is built in"],

@@ -138,13 +138,15 @@ class Shop {
   }
 
   /** As a load balancer does, it repeats the request at the next instance until one answers. */
-  async post(path: string): Promise<void> {
-    await vi.waitFor(async () => {
+  post(path: string): Promise<string> {
+    return vi.waitFor(async () => {
       const urls = [...this.#urls.values()];
       const url = urls[this.#requests++ % urls.length];
       if (url === undefined) throw new Error("no instance is running");
       const response = await fetch(`${url}/${path}`, { method: "POST", headers: { connection: "close" } });
-      expect(`${response.status} ${await response.text()}`).toMatch(/^200/);
+      const answer = await response.text();
+      expect(`${response.status} ${answer}`).toMatch(/^200/);
+      return answer;
     }, soon);
   }
 
@@ -164,12 +166,12 @@ test("each order is charged once, and shipped or refunded", { timeout: 600_000 }
   onTestFinished(() => cluster.close());
   const checkout = cluster.workflow("checkout");
 
-  /** How each order must end. Its id is also its seat. */
+  /** How each order must end. Its id is also its seat, and its end is also its customer. */
   const orders = new Map<string, End>();
   const order = async (end: End, name: string): Promise<string> => {
     const id = `${end}-${name}`;
     orders.set(id, end);
-    await shop.post(`order/${id}/${id}`);
+    await shop.post(`order/${id}/${id}/${end}`);
     return id;
   };
   const decide = async (id: string): Promise<void> => {
@@ -256,6 +258,16 @@ test("each order is charged once, and shipped or refunded", { timeout: 600_000 }
   }
   const sold = [...orders].filter(([, end]) => end === "shipped").map(([id]) => id);
   expect((await cluster.clientOf(seats).taken()).toSorted()).toEqual(sold.toSorted());
+  const history: { id: string; at: number; status: string }[] = [];
+  for (let path: string | undefined = "history/shipped"; path !== undefined;) {
+    const { rows, next } = JSON.parse(await shop.post(path));
+    history.push(...rows);
+    path = next && `history/shipped/${next}`;
+  }
+  expect(history.map(({ id, status }) => [id, status]).toSorted()).toEqual(
+    sold.map((id) => [id, "shipped"]).toSorted(),
+  );
+  expect(history).toEqual(history.toSorted((one, other) => other.at - one.at));
   // The run that has waited through the kills and the deploy kept its stored charge, and its old way.
   expect(provider.calls(`charge/${waiting}`)).toHaveLength(1);
   expect([waiting, "shipped-late"].map((id) => provider.effects(`invoice/${id}`))).toEqual([0, 1]);
