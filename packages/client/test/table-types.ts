@@ -70,6 +70,7 @@ const lines = table<Line>()({
     2: (old) => ({ ...old, unit: "piece" }),
     3: ({ tag, ...old }: Omit<Line, "tags"> & { tag: string }) => ({ ...old, tags: [tag] }),
     4: { tags: (old) => old.tags.toSorted() },
+    5: { number: (old: { position: number }) => old.position, position: () => undefined },
   },
 });
 // @ts-expect-error A list cannot be indexed.

@@ -172,9 +172,13 @@ export class Machines {
     const lacking = this.prepare(need);
     const running = this.find(need);
     if (running !== undefined) return running;
-    const advice =
-      "no running node has its code; add it to the option machines of all nodes, or see their logs for a failed initial or migrate";
     const { machine, version } = lacking ?? need;
+    const own = this.#code.get(machine)?.version;
+    const remedy =
+      own === undefined
+        ? "add it to the option machines of all nodes"
+        : `the leader has version ${own}, and a version cannot be undone by an earlier one, so deploy ${version} or a later one`;
+    const advice = `no running node has its code; ${remedy}, or see their logs for a failed initial or migrate`;
     throw new RefusalError(
       `version ${version} of the machine ${machine} cannot run: ${this.#failures.get(machine)?.reason ?? advice}`,
     );
@@ -204,7 +208,7 @@ export class Machines {
     const { name, version } = code;
     const call = old === undefined ? "initial" : "migrate";
     const notify = (notice: string): void => this.#notify(`the machine ${name}: ${notice}`);
-    const tablesOf = (step: MachineDefinition): StoredTables => deploy(this.catalog, step, notify);
+    const tablesOf = (step: MachineDefinition): StoredTables => deploy(this.catalog, step, old?.version ?? 0, notify);
     // `migrate` gets a copy, so that it changes nothing if it fails.
     const roots = (): Roots =>
       old === undefined

@@ -1,7 +1,9 @@
 import { defineMachine, DuplicateKey, IndexNotReady, table } from "@synod/machines";
 import { utf8 } from "@synod/replica/internal";
 import { crc32c } from "@synod/wire";
+import * as v from "valibot";
 import { expect, test } from "vitest";
+import { z } from "zod";
 import { bytesOfValue } from "../src/tables/keys.ts";
 import { invocationKind } from "../src/turn.ts";
 import { oneExecutor } from "./one-executor.ts";
@@ -109,7 +111,42 @@ test.each([
   expect([call("byEmail.count"), call("byEmail.get", "3999@EXAMPLE.ORG")]).toMatchObject([count, { id: 3999 }]);
 });
 
+const User = z.object({ id: z.number(), email: z.string() });
+const withSchema = (schema: object, migrate = {}) =>
+  users(2, {}, { tables: { users: table(schema as typeof User, { key: "id", migrate }) } });
+
+test("a field is renamed, and a schema that does not accept its own output is no obstacle", () => {
+  const { restart, call } = filled(3);
+  const Renamed = z.object({
+    id: z.number(),
+    mail: z.string().transform((text) => text.length),
+    note: z.string().optional(),
+  });
+  restart(withSchema(Renamed, { 2: { mail: ({ email }: Row) => String(email).length, email: () => undefined } }));
+  expect(call("get", 1)).toStrictEqual({ id: 1, mail: 13 });
+});
+
+test("a loop that moves its rows ahead in the index gets each once", () => {
+  const postpone = ({ users: all }: Record<string, never>) => {
+    let count = 0;
+    for (const { id, email } of Object(all).byEmail.rows()) {
+      if (++count > 10) break;
+      Object(all).update(id, { email: `z${email}` });
+    }
+    return count;
+  };
+  const { restart, command } = filled(3, byEmail);
+  restart(users(2, byEmail, { commands: { postpone } }));
+  expect(command("postpone")).toBe(3);
+});
+
 test.each([
+  ["the row 0 of the table users lacks the field age", withSchema(User.extend({ age: z.int() }))],
+  ["lacks the field rank", withSchema(User.extend({ rank: z.int().default(3) }))],
+  ["lacks the field city", withSchema(User.extend({ email: z.int().transform(String), city: z.string().default("") }))],
+  ["lacks the field mail", withSchema(v.object({ id: v.number(), mail: v.string() }))],
+  ["gets an invalid age from migrate", withSchema(User.extend({ age: z.int() }), { 2: { age: () => "old" } })],
+  ["version 1 has run already", users(2, { ...byEmail, migrate: { 1: { age: () => 1 } } })],
   ["the table users has rows, but is not in tables", users(2, {}, { tables: {} })],
   ["have the key id; keep it", users(2, { key: "email" })],
   ["migrate changes the key 0", users(2, { ...byEmail, migrate: { 2: (old: Row) => ({ ...old, id: -1 }) } })],

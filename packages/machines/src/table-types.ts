@@ -21,7 +21,7 @@ export interface TableOptions<Row> {
   readonly unique?: IndexOptions<Row>;
   /**
    * By version of the machine: converts the rows that were written before that version. Functions for single fields, as in
-   * `{ 2: { currency: () => "EUR" } }`, leave the indexes of other fields ready. After a function for the whole row, all fill again.
+   * `{ 2: { currency: () => "EUR" } }`, leave the indexes of other fields ready, and `undefined` removes a field. After a function for the whole row, all fill again.
    */
   readonly migrate?: Readonly<
     Record<number, Conversion<Row, Row> | { readonly [Name in keyof Row]?: Conversion<Row, Row[Name]> }>
@@ -69,7 +69,7 @@ export interface RowPageOptions<Bound = KeyValue> extends RowRange<Bound> {
   /** The most rows in the page; 100 by default, and at most 10,000. */
   readonly limit?: number | undefined;
   /** The `next` of the page before, which had the same prefix and direction. */
-  readonly after?: string | undefined;
+  readonly after?: string | null | undefined;
 }
 
 export interface RowPage<Row> {
@@ -100,7 +100,7 @@ export interface Index<Row, Values> {
     options?: RowPageOptions<BoundOf<After<Values, Prefix>>>,
   ): RowPage<Row>;
   page(options: RowPageOptions<BoundOf<Values>>): RowPage<Row>;
-  /** For a loop within the call. It sees the writes that are made meanwhile. */
+  /** For a loop within the call. It sees the writes that are made meanwhile, but gives no row twice. */
   rows<const Prefix extends PrefixOf<Values> | readonly [] = readonly []>(
     prefix?: Prefix,
     range?: RowRange<BoundOf<After<Values, Prefix>>>,

@@ -59,7 +59,9 @@ function builtInKindOf(prototype: object | null): Kind | undefined {
 export function requireKind(value: object): Kind {
   const kind = exactKindOf(value);
   if (kind !== undefined) return kind;
-  throw new NotPlain(value instanceof Promise ? "a promise" : `an instance of ${value.constructor?.name}`, value);
+  const what =
+    "next" in value && Symbol.iterator in value ? "an iterator" : `an instance of ${value.constructor?.name}`;
+  throw new NotPlain(value instanceof Promise ? "a promise" : what, value);
 }
 
 /** @throws NotPlain if it has an enumerable property that its kind does not store, or too many holes */

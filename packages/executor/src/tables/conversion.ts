@@ -30,5 +30,6 @@ export function converted(old: Fields, step: RowConversion, table: string): Fiel
   }
   // The indexes of the other fields rely on these staying as they are, so each function gets a copy.
   const fields = Object.entries(step).map(([field, convert]) => [field, convert(copyOf(old) as never)]);
-  return { ...old, ...Object.fromEntries(fields) };
+  const row = Object.entries({ ...old, ...Object.fromEntries(fields) });
+  return Object.fromEntries(row.filter(([field, value]) => value !== undefined || !Object.hasOwn(step, field)));
 }

@@ -2,6 +2,7 @@
 import type { MachineDefinition, TableDefinition } from "@synod/machines/internal";
 import type { Catalog, TableRecord } from "./catalog.ts";
 import { conversionsOf, mayChange, nameOfStep } from "./conversion.ts";
+import { requireFittingRows } from "./misfits.ts";
 import { continuePass } from "./pass.ts";
 import { StoredTable } from "./stored-table.ts";
 import type { StoredTables } from "./table-call.ts";
@@ -33,8 +34,18 @@ function fits({ name, key, indexes, steps, pass }: TableRecord, code: MachineDef
   );
 }
 
-/** The caller undoes the writes if this throws. @throws TypeError if rows would be lost, or misread */
-export function deploy(catalog: Catalog, code: MachineDefinition, notify: (notice: string) => void): StoredTables {
+/**
+ * The caller undoes the writes if this throws.
+ *
+ * @param from the version that has run before
+ * @throws TypeError if rows would be lost, or misread
+ */
+export function deploy(
+  catalog: Catalog,
+  code: MachineDefinition,
+  from: number,
+  notify: (notice: string) => void,
+): StoredTables {
   const { rows } = catalog;
   const withRows = catalog.tablesOf(code.name).filter((old) => new StoredTable(rows, old).ordering.count("") > 0);
   for (const { name } of withRows) {
@@ -46,8 +57,10 @@ export function deploy(catalog: Catalog, code: MachineDefinition, notify: (notic
   const records = Object.entries(code.tables).map(([name, definition]) => {
     const old = withRows.find((each) => each.name === name);
     const record =
-      old === undefined ? created(catalog, code, name, definition) : changed(catalog, code, old, definition);
-    return withFirstRows(new StoredTable(rows, record, code), catalog.passRows ?? firstRows, notify);
+      old === undefined ? created(catalog, code, name, definition) : changed(catalog, code, old, definition, from);
+    const table = new StoredTable(rows, record, code);
+    requireFittingRows(table, code.version);
+    return withFirstRows(table, catalog.passRows ?? firstRows, notify);
   });
   catalog.save(code.name, records);
   return new Map(records.map((record) => [record.name, new StoredTable(rows, record, code)]));
@@ -74,6 +87,7 @@ function changed(
   code: MachineDefinition,
   old: TableRecord,
   definition: TableDefinition,
+  from: number,
 ): TableRecord {
   const { name } = old;
   if (!isSameList(old.key, definition.key))
@@ -88,6 +102,11 @@ function changed(
       `some rows of the table ${name} are older than version ${lacking}; keep that version in its migrate`,
     );
   const added = [...conversions].filter((step) => !old.steps.includes(nameOfStep(step)));
+  const [late] = added.find(([version]) => version <= from && !pending.includes(version)) ?? [];
+  if (late !== undefined)
+    throw new TypeError(
+      `the table ${name} has a new migrate for version ${late}, but version ${from} has run already; give it a later version`,
+    );
   const kept = definition.indexes.map((index) =>
     added.some(([, step]) => mayChange(step, index.fields))
       ? undefined

@@ -81,7 +81,11 @@ export class Index {
 
   *#rows(cells: Generator<Cell, undefined>): Generator<Fields, undefined> {
     this.#open();
+    // Otherwise a loop that moves each row ahead in the index would never end.
+    const seen = this.#index !== undefined && this.#access.mayWrite ? new Set<string>() : undefined;
     for (const cell of cells) {
+      if (seen?.has(StoredIndex.keyOf(cell)) === true) continue;
+      seen?.add(StoredIndex.keyOf(cell));
       yield this.#rowOf(cell);
       this.#open();
     }

@@ -25,6 +25,13 @@ export function patched(schema: StandardSchema | undefined, old: Fields, patch: 
   return row;
 }
 
+/** Standard Schema has no way to a field's schema. These are the ways of zod and valibot. */
+export function fieldSchemasOf(schema: StandardSchema): Readonly<Record<string, StandardSchema>> | undefined {
+  const { shape, entries }: Partial<Record<string, Record<string, StandardSchema>>> = Object(schema);
+  const schemas = shape ?? entries;
+  return typeof schemas === "object" ? schemas : undefined;
+}
+
 /** A stored field may be no valid input, such as a date that was made of a string. That is no fault of the update. */
 function outputByField(
   schema: StandardSchema,
@@ -41,10 +48,8 @@ function outputByField(
       !before.some((issue) => issue.path === path && issue.message === message),
   );
   if (own.length > 0) throw new InvalidInput(call, own.slice(0, maxIssues));
-  // Standard Schema has no way to a field's schema. These are the ways of zod and valibot.
-  const { shape, entries }: Partial<Record<string, Record<string, StandardSchema>>> = Object(schema);
-  const schemas = shape ?? entries;
-  if (typeof schemas !== "object") {
+  const schemas = fieldSchemasOf(schema);
+  if (schemas === undefined) {
     const reason = `the schema does not accept the stored field ${issues[0]?.path} as an input`;
     throw new TypeError(`${call} cannot check single fields, because ${reason}; use put with the whole row`);
   }
