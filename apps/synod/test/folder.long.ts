@@ -42,7 +42,7 @@ test("a folder with another number of nodes, another format or damage is refused
   );
 
   const written = readFileSync(marker, "utf8");
-  writeFileSync(marker, written.replace('"format":5', '"format":2'));
+  writeFileSync(marker, written.replace('"format":6', '"format":2'));
   await expectRefusal(
     ["--data", data],
     `(error) ${marker}: format 2; this version reads formats 3, 4, 5, 6; use the version of synod that wrote it, or another folder with --data`,

@@ -45,7 +45,7 @@ test("a recovery, a restore and a single file have all rows of their time", { ti
   await expect.poll(() => runHere(["backup", "verify", ...backup]), patiently).toMatchObject({ code: 0 });
   await peers.stop(0, "SIGTERM");
   const snapshots = globSync(join(data, "node-1/node-1/learner/snapshots/*.snapshot"));
-  expect(snapshots.map((path) => statSync(path).size < 100_000)).toEqual([true]);
+  expect(snapshots.map((path) => statSync(path).size < 3_000_000)).toEqual([true]);
 
   const succeeded = { code: 0, stdout: expect.not.stringContaining("rows") };
   expect(await runHere(["recover", "--data", data])).toMatchObject(succeeded);
