@@ -202,7 +202,7 @@ function busyLeader(meanwhile: () => unknown = () => undefined) {
   vi.spyOn(source.snapshots, "makeSnapshot").mockImplementationOnce(async () => {
     const snapshots = new FileSnapshots(source.snapshots.folder, nodeFiles());
     const file = snapshots.begin(1);
-    file.append(Uint8Array.of(1));
+    file.append(new Uint8Array(4));
     file.commit(() => undefined);
     snapshots.close();
     apply();
@@ -312,7 +312,7 @@ async function leaderWithFiles(lost: RegExp | undefined, ...logs: (readonly [num
   const making = vi.spyOn(source.snapshots, "makeSnapshot").mockImplementation(async () => {
     const snapshots = new FileSnapshots(source.snapshots.folder, nodeFiles());
     const file = snapshots.begin(slot);
-    file.append(Uint8Array.of(1));
+    file.append(new Uint8Array(4));
     file.commit(() => undefined);
     snapshots.close();
   });
