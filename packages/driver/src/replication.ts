@@ -280,7 +280,7 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
     const { position, hasRows, blocks, rest } = splitRows(parts);
     const isKept = own.continues(position);
     if (!isKept && !hasRows) {
-      const detail = `the rows are missing, or older than the snapshot of slot ${slot}; they come from another node, and if none has them, restore a backup`;
+      const detail = `the rows are missing, or older than the snapshot of slot ${slot} (if no other node has them, restore a backup)`;
       throw new StorageError("corrupt", own.store.place ?? "rows", detail);
     }
     const imported = isKept ? undefined : own.beginImport(position);

@@ -173,12 +173,12 @@ export class Machines {
     const running = this.find(need);
     if (running !== undefined) return running;
     const { machine, version } = lacking ?? need;
-    const own = this.#code.get(machine)?.version;
-    const remedy =
-      own === undefined
-        ? "add it to the option machines of all nodes"
-        : `the leader has version ${own}, and a version cannot be undone by an earlier one, so deploy ${version} or a later one`;
-    const advice = `no running node has its code; ${remedy}, or see their logs for a failed initial or migrate`;
+    const own = this.#code.get(machine)?.version ?? Infinity;
+    const isRollback = own < (this.#loaded.get(machine)?.version ?? 0);
+    const remedy = isRollback
+      ? `the data are newer than version ${own}, and only a further version can undo a change`
+      : "add it to the option machines of all nodes, or see their logs for a failed initial or migrate";
+    const advice = `no running node has its code; ${remedy}`;
     throw new RefusalError(
       `version ${version} of the machine ${machine} cannot run: ${this.#failures.get(machine)?.reason ?? advice}`,
     );

@@ -111,6 +111,14 @@ test.each([
   expect([call("byEmail.count"), call("byEmail.get", "3999@EXAMPLE.ORG")]).toMatchObject([count, { id: 3999 }]);
 });
 
+test("an earlier version is told that it cannot undo a later one", () => {
+  const { restart, call } = filled(3);
+  restart(users(2));
+  call("count");
+  restart(users(1));
+  expect(() => call("count")).toThrow("the data are newer than version 1");
+});
+
 const User = z.object({ id: z.number(), email: z.string() });
 const withSchema = (schema: object, migrate = {}) =>
   users(2, {}, { tables: { users: table(schema as typeof User, { key: "id", migrate }) } });

@@ -47,7 +47,7 @@ function plainIndex(fields: readonly string[], rows: PlainRows): object {
   const select = (prefix: readonly Value[] = [], options: RowPageOptions<Value> = {}): PlainRow[] => {
     const { from, to, reverse = false, after } = options;
     const sign = reverse ? -1 : 1;
-    const last = after === undefined ? undefined : valuesOf(JSON.parse(after));
+    const last = typeof after === "string" ? valuesOf(JSON.parse(after)) : undefined;
     return [...rows.values()]
       .filter((row) => compare(prefix, valuesOf(row)) === 0)
       .filter((row) => from === undefined || compare([...prefix, from], valuesOf(row)) <= 0)
