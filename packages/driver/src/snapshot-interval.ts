@@ -28,6 +28,15 @@ export function snapshotIntervalBytes(sizeBytes: number): number {
   return sizeBytes < largeBytes ? sizeBytes : Math.max(sizeBytes, Math.min(8 * sizeBytes, shortLogBytes));
 }
 
+/**
+ * Each snapshot reads all rows, or makes their store commit and sync. A longer interval writes a page once for many changes.
+ *
+ * @param leastBytes the interval of a small state
+ */
+export function rowsIntervalBytes(rowBytes: number, leastBytes: number): number {
+  return Math.min(16 * rowBytes, 4 * leastBytes);
+}
+
 /** An interval also ends after this many values, because short ones take far more memory than their bytes. */
 export function snapshotIntervalValues(sizeBytes: number): number {
   return Math.min(Math.max(sizeBytes / slotBytes, minValues), maxValues);

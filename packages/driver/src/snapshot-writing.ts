@@ -12,6 +12,7 @@ import {
   minWorkMs,
   mostDeclined,
   neededLogBytes,
+  rowsIntervalBytes,
   snapshotIntervalBytes,
   snapshotIntervalMs,
   snapshotIntervalSlots,
@@ -219,8 +220,9 @@ export class SnapshotWriting<Message, Entry> {
     // A copy of many rows takes much room, and would keep the log long.
     if (!this.lacksRows && sizeBytes > 0 && !this.#needsRows) return true;
     const intervalBytes = intervalFactor * snapshotIntervalBytes(sizeBytes) + this.#extraBytes;
+    const ofRows = rowsIntervalBytes(this.#state.rows?.position.sizeBytes ?? 0, this.#leastBytes);
     return (
-      this.#bytesSince >= Math.max(intervalBytes, this.#leastBytes) ||
+      this.#bytesSince >= Math.max(intervalBytes, ofRows, this.#leastBytes) ||
       this.#valuesSince >= intervalFactor * snapshotIntervalValues(sizeBytes + this.#extraBytes) ||
       this.#workMsSince >= intervalFactor * snapshotIntervalMs(sizeBytes + this.#extraBytes, this.#lastWriteMs)
     );

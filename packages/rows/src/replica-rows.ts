@@ -15,11 +15,11 @@ export interface RowLimits {
   readonly snapshotBytes: number;
 }
 
-const defaultLimits: RowLimits = { commitMs: 1000, commitBytes: 4 * 1024 * 1024, snapshotBytes: 4 * 1024 * 1024 };
+const defaultLimits: RowLimits = { commitMs: 2000, commitBytes: 8 * 1024 * 1024, snapshotBytes: 4 * 1024 * 1024 };
 /** With this many commits waiting, the node's executor pauses. */
 const busyCommits = 3;
 /** With this many, the replica itself waits for its disk. */
-const maxCommits = 12;
+const maxCommits = 8;
 
 export class ReplicaRows {
   readonly store: RowStore;

@@ -5,7 +5,7 @@
  * `utf8Text` convert between these and ordinary strings, where text enters and leaves the system. Everything in between
  * compares, joins and stores byte strings as they are.
  */
-import { byteString } from "./byte-string.ts";
+import { byteString, writeByteString } from "./byte-string.ts";
 import { copyBytes } from "./copying.ts";
 import { DecodeError } from "./decode-error.ts";
 
@@ -119,10 +119,8 @@ export class ByteWriter {
 
   /** Appends a byte string without its length. */
   rawText(text: string): void {
-    const length = text.length;
-    const at = this.reserve(length);
-    const bytes = this.memory;
-    for (let i = 0; i < length; i++) bytes[at + i] = text.charCodeAt(i);
+    const at = this.reserve(text.length);
+    writeByteString(text, this.memory, at);
   }
 
   /**
