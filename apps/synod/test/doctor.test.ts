@@ -169,6 +169,11 @@ test("machines are a problem from 80 % of what the executor's heap allows", () =
   expect([790, 800, 995].map(filled)).toEqual([[], ["warning quota 3"], ["critical quota 3"]]);
 });
 
+test("tables are a problem from 80 % of their limit", () => {
+  const filled = (rowBytes: number) => found(third({ all: { rowBytes, rowLimitBytes: 1000 } }));
+  expect([790, 800, 995].map(filled)).toEqual([[], ["warning quota"], ["critical quota"]]);
+});
+
 test("the client's own certificate is checked", () => {
   expect(found(third({}), { clientCertificateEndsMs: inDays(10) })).toEqual(["warning certificate"]);
 });
@@ -271,9 +276,15 @@ test("a node that runs without its acceptor needs a repair and no start, and lea
 
 const queue = { name: "mail", waiting: 1, delayed: 0, active: 0, dead: 0, oldestWaitingMs: 599_000 };
 const counts = { running: 1, waiting: 1, paused: 0, completed: 1, failed: 0, cancelled: 1 };
-const machine = { name: "shop", sizeBytes: 9, calls: 9, callMs: 9, aborts: 1, abortedAgoMs: 901_000 };
+const machine = { name: "shop", sizeBytes: 9, calls: 9, callMs: 9, aborts: 1, abortedAgoMs: 901_000, tables: [] };
 const figures = { epoch: 1, machines: [machine], queues: [queue], workflows: [{ name: "order", counts }] };
 const executor = { heapBytes: 89, heapLimitBytes: 100, runningMs: 4000, failedBegins: [], figures };
+
+function withIndex(duplicates: number, obstacle?: string) {
+  const indexes = [{ name: "byEmail", fields: ["email"], isUnique: true, isReady: false, duplicates }];
+  const tables = [{ name: "customers", key: ["id"], rows: 9, indexes, progress: { rows: 3, obstacle } }];
+  return { figures: { ...figures, machines: [{ ...machine, tables }] } };
+}
 
 test.each<readonly [readonly string[], Partial<NodeStatus["executor"]>]>([
   [[], {}],
@@ -281,6 +292,9 @@ test.each<readonly [readonly string[], Partial<NodeStatus["executor"]>]>([
   [["critical stuck-call 3"], { runningMs: 5000 }],
   [["critical migration 3"], { figures: undefined, failedBegins: [{ machine: "shop", version: 2, reason: "no" }] }],
   [["warning aborted-call 3"], { figures: { ...figures, machines: [{ ...machine, abortedAgoMs: 1000 }] } }],
+  [[], withIndex(0)],
+  [["critical index"], withIndex(0, "a row fails")],
+  [["warning index"], withIndex(1)],
   [["warning old-job"], { figures: { ...figures, queues: [{ ...queue, oldestWaitingMs: 600_000 }] } }],
   [
     ["warning dead-letters"],

@@ -2,7 +2,7 @@
  * The calls between a supervisor and its worker threads, which comlink carries. Messages of the protocol take another
  * path.
  */
-import type { QuotaWish } from "@synod/store/internal";
+import type { Limits } from "./member-facts.ts";
 import type { NodeRole, RoleReport } from "@synod/protocol";
 import type { BufferChange, MemoryArea, MemoryLogArea, SyncReport } from "@synod/storage/internal";
 import type { Endpoint } from "@synod/transports";
@@ -77,7 +77,7 @@ export interface WorkerSettings {
   /** The size of a log segment in bytes. */
   readonly segmentBytes: number;
   /** The quota of the store that this node wishes. */
-  readonly quota?: QuotaWish | undefined;
+  readonly quota?: Limits | undefined;
 }
 
 /** What a thread needs to know before it runs any role. */
@@ -133,7 +133,7 @@ export interface WorkerControl {
   /** A report for each node in the thread. */
   report(): readonly ThreadReport[];
   /** Makes each learner write a snapshot of everything applied so far. Rejects with the reason if that fails. */
-  snapshot(): Promise<void>;
+  snapshot(withRows: boolean): Promise<void>;
   /** Stops the roles of a node, and closes their storage. The other nodes in the thread continue. */
   stop(node: number): Promise<void>;
   /** Stops all roles, and closes their storage and the connections. */

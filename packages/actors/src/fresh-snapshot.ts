@@ -1,24 +1,33 @@
 /** Makes a learner write a snapshot of everything that it has applied so far. */
-import { tickMilliseconds } from "@synod/protocol";
+import { tickMilliseconds, type RoleStatus } from "@synod/protocol";
 import { performance } from "node:perf_hooks";
 import { setTimeout } from "node:timers/promises";
 import type { Actor } from "./actor.ts";
 
 /** After this many milliseconds, writing a snapshot is given up. */
 const mostMs = 600_000;
+/** A copy of the rows gets one more millisecond for each of these bytes. */
+const rowBytesPerMs = 2000;
 /**
  * In protocols where replicas may apply commands in different orders for a moment, how long to wait until they agree,
  * in milliseconds.
  */
 const settlingMs = 5000;
 
-/** Resolves when the snapshot is durable. Rejects with the reason if there will be none. */
-export async function freshSnapshot(learner: Actor, isRunning: () => boolean): Promise<void> {
+/**
+ * Resolves when the snapshot is durable. Rejects with the reason if there will be none.
+ *
+ * @param withRows whether a copy of the snapshot is to give the whole state, as for a backup
+ */
+export async function freshSnapshot(learner: Actor, isRunning: () => boolean, withRows = false): Promise<void> {
   const before = learner.status();
   const wanted = Number(before["delivered"]);
+  const limitMs = mostMs + (withRows ? Number(before["rowBytes"] ?? 0) / rowBytesPerMs : 0);
   const since = performance.now();
-  while (Number(learner.status().snapshotSlot) < wanted) {
-    const isSettled = learner.snapshot();
+  const isWritten = ({ snapshotSlot, snapshotLacksRows }: RoleStatus): boolean =>
+    !(Number(snapshotSlot) < wanted || (withRows && snapshotLacksRows === true));
+  while (!isWritten(learner.status())) {
+    const isSettled = learner.snapshot(withRows);
     await setTimeout(tickMilliseconds);
     if (!isRunning()) throw new Error("its learner has stopped");
     const { snapshotsWithoutRoom, machineFailure, storageFailure } = learner.status();
@@ -31,6 +40,6 @@ export async function freshSnapshot(learner: Actor, isRunning: () => boolean): P
         "replicas may have applied the last commands in different orders; try again when the cluster has a leader",
       );
     }
-    if (waitedMs > mostMs) throw new Error(`no snapshot was written within ${mostMs / 1000} s`);
+    if (waitedMs > limitMs) throw new Error(`no snapshot was written within ${Math.round(limitMs / 1000)} s`);
   }
 }

@@ -4,12 +4,27 @@ export { Dispatcher, type DispatcherOptions, type ExecutorLink } from "./dispatc
 export { codeFacts } from "./dispatcher/successors.ts";
 export { Executor } from "./executor.ts";
 export type { Figures, MachineFigures } from "./figures.ts";
-export { inspectionName, type MachineSummary } from "./inspection.ts";
+export { inspectionName, type MachineSummary, type RowsRequest } from "./inspection.ts";
 export type { StateEntry, StateKey, StatePage, StateRequest, ValueKind, ValueSummary } from "./state-pages.ts";
-export { endOfList, readClock, readItems, readReply, type Item } from "./journal/items.ts";
-export { journalKind, Journals } from "./journal/journals.ts";
+export {
+  beginItem,
+  endOfList,
+  readClock,
+  readItems,
+  readReply,
+  readSummary,
+  writeClock,
+  writeSummary,
+} from "./batches/items.ts";
+export type { Item, ItemKind, Summary } from "./batches/items.ts";
+export { batchKind, MachineData } from "./batches/machine-data.ts";
 export { faultOfNames, isDefinitions } from "./machine-list.ts";
+export { Journal } from "./journal.ts";
+export { Rows } from "./rows.ts";
 export { Machine, type Roots } from "./machine.ts";
 export type { FailedBegin } from "./machines.ts";
+export type { TablesCopy } from "./tables/copies.ts";
+export type { IndexSummary, TableSummary } from "./tables/summaries.ts";
 export { TestNode, type TestTurn } from "./test-node.ts";
 export { commandInvocation, invocationKind, type Abort, type Invocation, type Turn, type TurnResult } from "./turn.ts";
+export { keySpace } from "./key-spaces.ts";

@@ -1,11 +1,17 @@
 /** One machine in an executor, with synchronous calls. The test sets the time. */
-import { askedOnce, encodeCommand, encodeQuery, readOutcome, readQueryReply } from "@synod/machines/internal";
+import {
+  askedOnce,
+  encodeCommand,
+  encodeQuery,
+  encodeRemoval,
+  readOutcome,
+  readQueryReply,
+} from "@synod/machines/internal";
 import type { BuiltInMachine, MachineDefinition } from "@synod/machines/internal";
 import { addressOf } from "@synod/protocol";
-import { numberRead, PartsReader, QueryWriter, ReplyReader, RequestWriter } from "@synod/replica/internal";
+import { numberRead, QueryWriter, ReplyReader, RequestWriter } from "@synod/replica/internal";
 import { ByteReader } from "@synod/wire";
-import { readItems, type ItemKind } from "../src/journal/items.ts";
-import { TestNode, type TestTurn } from "../src/test-node.ts";
+import { TestNode, type TestRows, type TestTurn } from "../src/test-node.ts";
 import type { Abort, Read } from "../src/turn.ts";
 
 const client = addressOf("client", 7);
@@ -13,30 +19,40 @@ const client = addressOf("client", 7);
 export function oneExecutor<Figures extends object>(
   definition: MachineDefinition,
   builtIn: readonly BuiltInMachine<Figures>[] = [],
+  { quotaBytes = Infinity, ...rows }: TestRows & { readonly quotaBytes?: number } = {},
 ) {
-  const { name: machine, version } = definition;
+  const { name: machine } = definition;
+  let { version } = definition;
   const clocks = { wallMs: 0, steadyMs: 0 };
   const node = new TestNode(
     builtIn,
     [definition],
     { wallClock: () => clocks.wallMs, nowMs: () => clocks.steadyMs },
-    Infinity,
+    quotaBytes,
+    rows,
   );
-  /** The kinds of all items in its batches. */
-  const items: ItemKind[] = [];
+  const notices: string[] = [];
   const turn = (
     requests: readonly Uint8Array[] = [],
     reads: readonly Read[] = [],
     aborts: readonly Abort[] = [],
   ): TestTurn => {
     const result = node.turn({ requests, reads, aborts });
-    if (result.batch.length > 0) for (const { kind } of readItems(new PartsReader([result.batch]))) items.push(kind);
-    return result;
+    notices.push(...result.notices);
+    // The next turn knows that no node has the code, and refuses the calls.
+    return result.lacks.length > 0 && result.requests < requests.length ? turn(requests, reads, aborts) : result;
   };
-  const read = (name: string, input: unknown, known = askedOnce, sequence = 1, isUrgent = false): Read => {
+  const read = (
+    name: string,
+    input: unknown,
+    known = askedOnce,
+    sequence = 1,
+    isUrgent = false,
+    to = machine,
+  ): Read => {
     const queries = new QueryWriter();
     queries.begin(sequence);
-    queries.add((writer) => encodeQuery(writer, { machine, version, name, input }, known));
+    queries.add((writer) => encodeQuery(writer, { machine: to, version, name, input }, known));
     const query = queries.take();
     numberRead(query, sequence, isUrgent);
     return { client, query };
@@ -48,18 +64,29 @@ export function oneExecutor<Figures extends object>(
     return commands.take();
   };
   return {
-    ...{ clocks, items, turn, read, request },
+    ...{ definition, node, notices, clocks, turn, read, request },
     command: (name: string, input?: unknown): unknown => answerOf(onlyReply(turn([request(name, input)]).replies[0])),
     query: (name: string, input?: unknown): unknown => answersOf(turn([], [read(name, input)]))[0]?.answer,
+    inspect: (name: string, input?: unknown): unknown =>
+      answersOf(turn([], [read(name, input, askedOnce, 1, false, "")]))[0]?.answer,
+    removal(): Uint8Array {
+      const commands = new RequestWriter();
+      commands.begin({ client, replyTo: 1, session: 1, sequence: 1, acknowledged: 1 });
+      commands.add((writer) => encodeRemoval(writer, machine));
+      return commands.take();
+    },
     /** Moves both clocks, and runs the timers that are due. */
     setTime(nowMs: number): void {
       clocks.wallMs = clocks.steadyMs = nowMs;
       while (turn().wakeInMs === 0);
     },
     takeFigures: () => node.executor.takeFigures(),
-    timers: () => node.journals.summaryOf(machine)?.timers,
-    /** Continues with a new executor that has only the journals. */
-    restart: () => node.restart([definition]),
+    timers: () => node.data.summaryOf(machine)?.timers,
+    /** Continues with a new executor that has only the rows, and perhaps other code. */
+    restart(next = definition, ...others: readonly MachineDefinition[]): void {
+      ({ version } = definition = next);
+      node.restart([next, ...others]);
+    },
   };
 }
 

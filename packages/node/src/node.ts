@@ -212,7 +212,7 @@ export class Node implements AsyncDisposable {
       folder: kept.folder,
       snapshotBytes,
       segmentBytes,
-      quota: quotaOf(checked, 1),
+      quota: quotaOf(checked, 1, kept.folder?.path),
       onNotice,
       onRemoved: () => onRemoved?.(),
       ...(onGivenUp === undefined ? {} : { onGivenUp }),
@@ -229,7 +229,7 @@ export class Node implements AsyncDisposable {
       about: { cluster, machine: machineName, ...(version === undefined ? {} : { version }) },
       folder: join(roleFolder(kept.folder, node, "learner").folder, "snapshots"),
       hasMemberships: keepsMemberships(plan),
-      makeSnapshot: () => runPromise(supervisor.snapshot),
+      makeSnapshot: () => runPromise(supervisor.snapshotWithRows),
     };
     const backups = yield* Effect.acquireRelease(
       Effect.sync(() => new Backups(snapshots)),

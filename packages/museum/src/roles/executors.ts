@@ -1,10 +1,11 @@
 /**
  * Exhibits: an executor runs ahead of the log, and what it has done counts too early, or on another state.
  */
-import { Dispatcher, type ExecutorLink, journalKind } from "@synod/executor/internal";
+import { Dispatcher, type ExecutorLink, batchKind, keySpace } from "@synod/executor/internal";
 import { StoreWithMachines } from "@synod/node-state/internal";
+import type { Row, RowView } from "@synod/rows/internal";
 import { ByteReader, type ByteWriter } from "@synod/wire";
-import { newHostedProtocol } from "@synod/world/internal/protocols";
+import { DiskRows, newHostedProtocol } from "@synod/world/internal/protocols";
 import type { Exhibit } from "../exhibit.ts";
 import { changed } from "../parts/changed.ts";
 
@@ -60,10 +61,10 @@ const batchAfterAGap: Exhibit = {
     newMachine: (store, host) =>
       new (class extends StoreWithMachines {
         override apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
-          const { journals } = this;
+          const { data } = this;
           const part = new ByteReader(command.source, command.offset, command.endOffset);
-          if (part.u8("kind") === journalKind.part && part.integer("epoch") === journals?.epoch)
-            journals.parts = Math.max(journals.parts, part.integer("number") - 1);
+          if (part.u8("kind") === batchKind.part && part.integer("epoch") === data?.epoch)
+            data.parts = Math.max(data.parts, part.integer("number") - 1);
           super.apply(command, reply, slot);
         }
       })(store, host),
@@ -80,17 +81,19 @@ const migratedTwice: Exhibit = {
     "with the state, so that each version begins once.",
   source: "Rae et al. 2013, Online, Asynchronous Schema Change in F1, §2: the schema is stored with the data",
   simulation: changed(newHostedProtocol, {
-    newMachine: (store, host) =>
-      new (class extends StoreWithMachines {
-        override apply(command: ByteReader, reply: ByteWriter, slot?: number): void {
-          const before = Array.from(this.journals?.names ?? [], (name) => ({
-            name,
-            ...this.journals?.summaryOf(name),
-          }));
-          super.apply(command, reply, slot);
-          for (const { name, version } of before) Object.assign(this.journals?.summaryOf(name) ?? {}, { version });
+    rowStore: (options) =>
+      new (class extends DiskRows {
+        override view(): RowView {
+          const view = super.view();
+          // The head of a journal begins with the version.
+          const ofFirstVersion = (head: Row): Row => ({ ...head, value: `\x01${head.value.slice(1)}` });
+          return {
+            ...view,
+            range: (from, ...rest) =>
+              view.range(from, ...rest).map((row) => (from === keySpace.head ? ofFirstVersion(row) : row)),
+          };
         }
-      })(store, host),
+      })(options),
   }),
 };
 

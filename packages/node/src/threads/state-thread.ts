@@ -114,19 +114,20 @@ obeyParent<StateControl>({
   },
   endRound: (...round) => agreement.endRound(...round),
   report: () => thread.report(),
-  async snapshot() {
+  async snapshot(withRows) {
     if (!("delivered" in thread.statusOf("learner"))) throw new Error("the learner of this node does not run");
-    await thread.snapshot();
+    await thread.snapshot(withRows);
   },
   tail(after, minBytes, report) {
     const { store, revision } = facts;
     backupReport = report;
     if (store !== undefined) proposeIn(store);
-    const { delivered = 0, snapshotSlot = 0, snapshotBytes = 0, settledSlot = 0 } = thread.statusOf("learner");
+    const learner = thread.statusOf("learner");
+    const { delivered = 0, snapshotSlot = 0, snapshotBytes = 0, settledSlot = 0, rowBytes = 0 } = learner;
     const status = {
       slot: Number(delivered),
       snapshotSlot: Number(snapshotSlot),
-      snapshotBytes: Number(snapshotBytes),
+      snapshotBytes: Number(snapshotBytes) + (learner["snapshotLacksRows"] === true ? Number(rowBytes) : 0),
       settledSlot: Number(settledSlot),
     };
     const records = tail?.read(after, minBytes);

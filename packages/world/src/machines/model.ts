@@ -1,9 +1,10 @@
 /**
  * Judges executors by a model that runs the same calls on plain objects, in the order in which they were chosen. It takes the time
- * and the random numbers of each call from the run that was chosen. Answers, timers and the journals must equal its own.
+ * and the random numbers of each call from the run that was chosen. Answers, timers and the rows must equal its own.
  */
 import { invocationKind } from "@synod/executor/internal";
-import { readCallName, readOutcome, readyQuery, QuotaExceeded } from "@synod/machines/internal";
+import { DuplicateKey, IndexNotReady, QuotaExceeded, RowNotFound } from "@synod/machines/internal";
+import { readCallName, readOutcome, readyQuery } from "@synod/machines/internal";
 import type { CallName, MachineDefinition } from "@synod/machines/internal";
 import { messageOf, utf8 } from "@synod/replica/internal";
 import { readValue as readPlainData, writeExact as writePlainData } from "@synod/values/internal";
@@ -14,7 +15,7 @@ import { sameValue } from "../check/values.ts";
 import type { Aborts } from "./aborts.ts";
 import type { AnsweredCall, ChosenBatch, Judge } from "./executions.ts";
 import { withGlobals } from "./globals.ts";
-import { itemsOf, load } from "./loaded.ts";
+import { LoadedMachines } from "./loaded.ts";
 import { begun, commanded, queried, withoutTimer, type PlainMachines } from "./plain-machines.ts";
 import { showCall, showDifference } from "./show.ts";
 import type { CodeRun } from "./simulated-executor.ts";
@@ -80,6 +81,7 @@ export class Model implements Judge {
     const outcome = answer.remaining === 0 ? this.#known.get(id) : outcomeIn(answer);
     if (outcome !== undefined) this.#known.set(id, outcome);
     this.#requireVersion(machines, call);
+    if (this.#waitsForIndex(machines, call, outcome)) return;
     this.#compare(
       `the query ${call.shown}`,
       outcome,
@@ -87,9 +89,10 @@ export class Model implements Judge {
     );
   }
 
-  holds(state: number, node: number, items: readonly Uint8Array[]): void {
+  holds(state: number, node: number, blocks: readonly Uint8Array[]): void {
     const expected = new Map(Array.from(this.#states[state] ?? [], ([name, { roots }]) => [name, roots]));
-    this.#compare(`the journals of node ${node} after batch ${state}`, load(itemsOf(items)), expected);
+    const found = new LoadedMachines().add(blocks).load();
+    this.#compare(`the rows of node ${node} after batch ${state}`, byName(found), byName(expected));
   }
 
   /** What a query gives after all chosen batches. */
@@ -127,6 +130,7 @@ export class Model implements Judge {
     this.#reached.count("machine-command");
     this.#requireVersion(this.#machines, call);
     const before = this.#machines;
+    if (this.#waitsForIndex(before, call, outcomeIn(new ByteReader(reply)))) return;
     const expected = outcomeOf(() => this.#change(before, call));
     const outcome = readOutcome(new ByteReader(reply));
     const isRefused = this.#quota !== undefined && "error" in outcome && outcome.error instanceof QuotaExceeded;
@@ -180,6 +184,14 @@ export class Model implements Judge {
     return answer;
   }
 
+  /** After a deploy, a call may fail until an index is filled. The subscribers show that this ends. */
+  #waitsForIndex(machines: PlainMachines, { machine }: CallName, outcome: Outcome | undefined): boolean {
+    const isDeployed = (machines.get(machine)?.code.version ?? 0) > 1;
+    const waits = isDeployed && outcome !== undefined && "error" in outcome && outcome.error === "IndexNotReady";
+    if (waits) this.#reached.count("indexes-awaited");
+    return waits;
+  }
+
   #requireVersion(machines: PlainMachines, { machine, name, version }: CallName): void {
     const present = machines.get(machine)?.code.version ?? 0;
     if (present < version)
@@ -195,6 +207,10 @@ export class Model implements Judge {
   }
 }
 
+function byName<Data>(machines: ReadonlyMap<string, Data>): ReadonlyMap<string, Data> {
+  return new Map([...machines].toSorted(([one], [other]) => (one < other ? -1 : 1)));
+}
+
 function readCall(reader: ByteReader): CallName & { readonly input: unknown; readonly shown: string } {
   const name = readCallName(reader);
   const input = readPlainData(reader);
@@ -203,15 +219,21 @@ function readCall(reader: ByteReader): CallName & { readonly input: unknown; rea
 
 function outcomeIn(reply: ByteReader): Outcome {
   const outcome = readOutcome(reply);
-  return "error" in outcome ? { error: messageOf(outcome.error) } : outcome;
+  return "error" in outcome ? { error: textOf(outcome.error) } : outcome;
 }
 
 function outcomeOf(call: () => unknown): Outcome {
   try {
     return { answer: call() };
   } catch (failure) {
-    return { error: messageOf(failure) };
+    return { error: textOf(failure) };
   }
+}
+
+/** The model does not know the words of tables. */
+function textOf(error: unknown): string {
+  const isOfTable = error instanceof DuplicateKey || error instanceof RowNotFound || error instanceof IndexNotReady;
+  return isOfTable ? error.name : messageOf(error);
 }
 
 function bytesOf(value: unknown): Uint8Array {
