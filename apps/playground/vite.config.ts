@@ -19,7 +19,12 @@ export default defineConfig(({ mode }) => ({
     conditions: ["@synod/source", "module", "browser", mode],
     // Hooks and signals work only with the same copy of Preact, even if an installation contains a second one.
     dedupe: ["preact"],
-    alias: { "node:path": inPlace("path"), "node:timers": inPlace("timers"), "node:perf_hooks": inPlace("perf-hooks") },
+    alias: {
+      "node:path": inPlace("path"),
+      "node:timers": inPlace("timers"),
+      "node:perf_hooks": inPlace("perf-hooks"),
+      "stubborn-fs": inPlace("stubborn-fs"),
+    },
   },
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
   build: {
