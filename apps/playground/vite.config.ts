@@ -23,6 +23,7 @@ export default defineConfig(({ mode }) => ({
       "node:path": inPlace("path"),
       "node:timers": inPlace("timers"),
       "node:perf_hooks": inPlace("perf-hooks"),
+      "node:async_hooks": inPlace("async-hooks"),
       "stubborn-fs": inPlace("stubborn-fs"),
     },
   },

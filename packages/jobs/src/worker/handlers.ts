@@ -1,7 +1,6 @@
 /** What workers and schedules have in common: they run a handler of the user, report its errors, and close gracefully. */
 import { admit, withoutContext, requireKnown, visible } from "@synod/calls/internal";
 import { textOf } from "@synod/machines/internal";
-import { isGeneratorObject } from "node:util/types";
 
 export interface CloseOptions {
   /** How long to wait for running handlers, in milliseconds; 30,000 by default. Then their signals fire. */
@@ -21,7 +20,8 @@ export function requireFunction(name: string, value: unknown): void {
 
 /** An Effect or a generator has not run yet, so its job must not count as done. @throws TypeError */
 export function requireDone(result: unknown): void {
-  if (isGeneratorObject(result)) throw new TypeError("the handler returned a generator; use an async function");
+  if (/Generator$/.test(String(Object(result)[Symbol.toStringTag])))
+    throw new TypeError("the handler returned a generator; use an async function");
   // Exits and Effect's errors are effects too, but they are results.
   if ("~effect/Effect" in Object(result) && !("~effect/Exit" in Object(result) || result instanceof Error))
     throw new TypeError("the handler returned an Effect; use queueOf or scheduleOf of synod/client/effect");
