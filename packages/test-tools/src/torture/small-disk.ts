@@ -2,8 +2,8 @@
 import { runTool } from "./tools.ts";
 
 const memorySize = "64m";
-/** A node allows rows up to a quarter of its disk. */
-const diskPerBallast = 5;
+/** A node allows rows up to a quarter of the room on its disk, and a recovery keeps the old folder there. */
+const diskPerBallast = 8;
 /** For the log and the ledger. */
 const spareBytes = 512 * 2 ** 20;
 
