@@ -51,7 +51,7 @@ for (const { name, parts } of chapters) {
   const slider = frame.getByRole("slider");
   if (at === undefined) await slider.press("End");
   await slider.blur();
-  await host.screenshot({ path: join(previews, `${name}.jpg`), quality: 80 });
+  await host.screenshot({ path: join(previews, `${name}.jpg`), quality: 65 });
   await host.close();
 }
 await close();

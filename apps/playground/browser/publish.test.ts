@@ -51,7 +51,7 @@ afterAll(() => {
 test("the exported folder is small, and another export replaces it, but no files of other programs", () => {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const sizes = files.map(({ parentPath, name }) => gzipSync(readFileSync(join(parentPath, name))).length);
-  expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(1_100_000);
+  expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(1_000_000);
   expect(exportAgain().status).toBe(0);
   const mine = join(folder, "mine.txt");
   writeFileSync(mine, "");
