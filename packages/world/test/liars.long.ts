@@ -12,9 +12,8 @@ test.each(lies)("%s occurs when requested, and breaks no rule", (name) => {
 
 test("there are no lies without liars, or in a protocol that does not tolerate them", () => {
   for (const protocol of ["byzantine", "multi"]) {
-    const { faults } = simulate({ protocol, seed: 1, liars: 0, faults: ["liars"] });
-    // A seed may plan restarts, such as those of an upgrade.
-    expect(Object.keys(faults).filter((name) => name !== "node-kill")).toEqual([]);
+    const { faults } = simulate({ protocol, seed: 2, liars: 0, faults: ["liars"] });
+    expect(faults).toEqual({});
   }
 });
 
