@@ -28,8 +28,9 @@ interface Entry extends Cell {
 }
 
 const defaultCacheBytes = 32 * 1024 * 1024;
-/** An entry takes about this much memory, and this many bytes for each of its value, with what a reader makes of that. */
+/** The memory of a cache entry, without its key and value. */
 const entryBytes = 200;
+/** A value and its decoded row take this many times the stored size. */
 const valueFactor = 4;
 /** A scan reads this many rows of the store at first, and twice as many each time, up to the second number. */
 const firstChunk = 16;
@@ -111,7 +112,7 @@ export class Rows {
     const { number } = this.#position;
     this.#stored ??= number;
     this.#own?.commit([block]);
-    // The feed begins with what the store has.
+    // The first blocks of a feed are in the store already, so they need no entries.
     if (number <= this.#stored) return;
     const entries: Entry[] = [];
     readWrites(block, (key, row) => {

@@ -1,4 +1,4 @@
-/** The work on tables that no call waits for: passes after a deploy, the deletion of what was dropped, and the figures. */
+/** Background work on tables: it converts and indexes rows after a deploy, deletes dropped tables, and updates the figures. */
 import { utf8 } from "@synod/replica/internal";
 import { crc32c } from "@synod/wire";
 import type { Invocations } from "./invocations.ts";

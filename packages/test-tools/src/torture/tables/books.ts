@@ -1,4 +1,4 @@
-/** Compares what a node has in its tables with what the clients know. It uses only arrays and maps. */
+/** Compares a node's rows with the transfers that the clients have made. It uses only arrays and maps. */
 import { isDeepStrictEqual } from "node:util";
 import { accountCount, type Account, type Entry, type Transfer } from "./bank.ts";
 
