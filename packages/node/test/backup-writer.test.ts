@@ -77,6 +77,45 @@ test("a folder that is replaced by an earlier state just before a write gets the
   await expect.poll(slots).toEqual(["1-1", "2-3"]);
 });
 
+/** The target fails between the file of slot 2 and its head. Then the node drops slots 2 to 4 from its buffer. */
+async function gapAfterFileWithoutHead(laterEpoch: string) {
+  const { target, archive, writer, source, apply } = leaderOf(newFolder());
+  const backupState = { place: undefined, epochs: [{ id: "own", firstSlot: 1 }] };
+  const { tail } = source;
+  let dropped = 0;
+  vi.spyOn(source, "tail").mockImplementation(async (after, ...rest) => {
+    const report = await tail(Math.max(after, dropped), ...rest);
+    return report && { ...report, backupState };
+  });
+  const slots = async () => (await archive.catalog()).logs.map(({ first, last }) => `${first}-${last.slot}`);
+  apply();
+  await expect.poll(() => archive.heads()).toHaveLength(1);
+  const write = target.write.bind(target);
+  const writing = vi.spyOn(target, "write").mockImplementation(async (...given) => {
+    await write(...given);
+    writing.mockRejectedValue(new BackupError("503"));
+    listing.mockRejectedValue(new BackupError("503"));
+  });
+  const listing = vi.spyOn(target, "list");
+  apply();
+  await expect.poll(() => writer.status.failure).toBe("503");
+  const reader = new Archive(new FolderTarget(source.target), "cluster", []);
+  expect((await reader.catalog()).logs.at(-1)?.last.slot).toBe(2);
+  for (let slot = 3; slot <= 5; slot++) apply();
+  dropped = 4;
+  backupState.epochs.push({ id: laterEpoch, firstSlot: 2 });
+  writing.mockRestore();
+  listing.mockRestore();
+  await expect.poll(slots).toContain("5-5");
+  return slots();
+}
+
+test("a file without a head stays restorable when a gap follows, unless another cluster has written it", async () => {
+  const [own, foreign] = await Promise.all(["own", "another"].map(gapAfterFileWithoutHead));
+  expect(own).toEqual(["1-1", "2-2", "5-5"]);
+  expect(foreign).toEqual(["1-1", "5-5"]);
+});
+
 test("no name is written twice, and nothing while the cluster is idle", async () => {
   const { target, archive, apply } = leaderOf(newFolder());
   const writing = vi.spyOn(target, "write");

@@ -36,6 +36,8 @@ const Header = Schema.Struct({
   file: Schema.String,
   /** For a file of the log, the one before it, so that a missing file can be named. */
   previous: Schema.optional(Schema.String),
+  /** For a file of the log, the epoch of its last slot, so that a writer can tell whether it has the same history. */
+  epoch: Schema.optional(Schema.String),
   encryption: Schema.optional(Schema.Struct({ key: Schema.String, salt: Schema.String })),
 });
 const readHeader = Schema.decodeUnknownOption(Schema.fromJsonString(Header));
@@ -49,6 +51,7 @@ export interface Catalog {
 export interface ArchivedFile {
   readonly body: Uint8Array;
   readonly previous: string | undefined;
+  readonly epoch: string | undefined;
   readonly isEncrypted: boolean;
 }
 
@@ -157,7 +160,7 @@ export class Archive {
     return { snapshots: await this.snapshots(), logs: chainAmong(await this.logs()) };
   }
 
-  async write(name: string, body: Uint8Array, previous?: string): Promise<void> {
+  async write(name: string, body: Uint8Array, previous?: string, epoch?: string): Promise<void> {
     const [key] = this.#keys;
     const salt = BackupKey.newSalt();
     const encryption = key && { key: key.id, salt };
@@ -166,6 +169,7 @@ export class Archive {
       format: formatVersion,
       file: this.#path(name),
       previous,
+      epoch,
       encryption,
     };
     const line = Buffer.from(`${JSON.stringify(header)}\n`);
@@ -190,7 +194,7 @@ export class Archive {
     const line = bytes.subarray(0, bytes.indexOf(10) + 1);
     const header = Option.getOrUndefined(readHeader(new TextDecoder().decode(line)));
     if (header === undefined) throw new BadFile(`${shown} is damaged: it is not a file of a backup`);
-    const { format, file, previous, encryption } = header;
+    const { format, file, previous, epoch, encryption } = header;
     if (format < 1 || format > formatVersion)
       throw new BackupError(
         `${shown} has format ${format}, and this version of synod reads formats 1 to ${formatVersion}`,
@@ -199,7 +203,7 @@ export class Archive {
     const body = bytes.subarray(line.length, end);
     if (encryption === undefined && lastSlotIn(name) > this.expected.plainThrough)
       throw new BadFile(`${shown} is not encrypted, although earlier files are, so anybody may have written it`);
-    if (encryption === undefined) return { body, previous, isEncrypted: false };
+    if (encryption === undefined) return { body, previous, epoch, isEncrypted: false };
     const key = this.#keys.find(({ id }) => id === encryption.key);
     if (key === undefined) {
       const remedy =
@@ -209,7 +213,7 @@ export class Archive {
       throw new MissingKey(`${shown} is encrypted; ${remedy}`);
     }
     try {
-      return { body: key.decrypt(body, encryption.salt, line), previous, isEncrypted: true };
+      return { body: key.decrypt(body, encryption.salt, line), previous, epoch, isEncrypted: true };
     } catch (cause) {
       throw new BadFile(`${shown} is damaged: it was changed after it was encrypted`, { cause });
     }

@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { posix } from "node:path";
 import type { TailReport } from "../../thread-calls/calls.ts";
 import type { Archive } from "./archive.ts";
-import { BackupError } from "./backup-error.ts";
+import { BackupError, BadFile } from "./backup-error.ts";
 import { filesPerFolder, findHead, readHead, writeHead, type Head } from "./head.ts";
 import { linkAfter, logFolder, logName, type LogEntry } from "./names.ts";
 import { anotherTarget, type OwnBackup } from "./own-backup.ts";
@@ -77,8 +77,35 @@ export class LogWriter {
     this.standing = isOvertaken ? "foreign" : standing;
   }
 
-  /** Resolves with false if the head has changed meanwhile. Then `findEnd` must follow. */
-  async append({ first, last, bytes }: LogRecords, { backupState }: TailReport): Promise<boolean> {
+  /** Resolves with false if the end of the backup has changed instead. Then the caller must look at it again. */
+  async append(records: LogRecords, report: TailReport): Promise<boolean> {
+    const earlier = await this.#recordsWithoutHead(records.first);
+    return (await this.#write(earlier ?? records, report)) && earlier === undefined;
+  }
+
+  /**
+   * A failure between a file and its head leaves slots that readers already offer, and the next file takes that file out of the chain.
+   * If the node has dropped those slots, it copies them from there. It cannot link to the file, because its writer may still remove it.
+   */
+  async #recordsWithoutHead(firstKept: number): Promise<LogRecords | undefined> {
+    const { archive, newest } = this;
+    if (newest === undefined || firstKept <= newest.last.slot + 1) return undefined;
+    const parent = linkAfter(newest)?.parent;
+    const next = (await archive.logs()).filter(
+      ({ first, link }) => first === newest.last.slot + 1 && link?.parent === parent,
+    );
+    for (const { name, first, last } of next.toSorted((one, other) => other.last.slot - one.last.slot)) {
+      const file = await archive.readOrBad(name);
+      if (file instanceof BadFile || file.isEncrypted !== archive.encrypts) continue;
+      const records = { first, last, bytes: file.body };
+      const mark = { ...marksOf(records).last, slot: last.slot, epoch: file.epoch };
+      if ((await this.#backup.standingOf(mark)) === "own") return records;
+    }
+    return undefined;
+  }
+
+  /** Resolves with false if the head has changed meanwhile. */
+  async #write({ first, last, bytes }: LogRecords, { backupState }: TailReport): Promise<boolean> {
     const archive = this.archive;
     const head = this.#head;
     const previous = head?.newest.last.slot === first - 1 ? head.newest : undefined;
@@ -87,22 +114,21 @@ export class LogWriter {
     const folder = count > 0 ? posix.dirname(previous?.name ?? "") : logFolder(first);
     const entry = { first, last, since: previous?.since ?? first, link: linkAfter(head?.newest) };
     const newest = { ...entry, name: logName(folder, entry) };
+    const { last: mark = { slot: last.slot }, request } = marksOf({ first, bytes }, backupState);
     this.#seenAtMs = undefined;
-    await archive.write(newest.name, bytes, previous?.name);
+    await archive.write(newest.name, bytes, previous?.name, mark.epoch);
     // Another writer may have been faster, or the folder may have been unmounted.
-    const [found] = await Promise.allSettled([readHead(archive)]);
-    if (found.status === "rejected" || nameIn(found.value.head) !== head?.newest.name) {
+    const found = await readHead(archive);
+    if (nameIn(found.head) !== head?.newest.name) {
       // A file that stays lies beside the chain, and does no harm.
       await Promise.allSettled([archive.remove(newest.name)]);
-      if (found.status === "rejected") throw found.reason;
       return false;
     }
     const plainThrough = archive.encrypts ? (head?.plainThrough ?? 0) : undefined;
-    const { last: mark = { slot: last.slot }, request } = marksOf({ first, bytes }, backupState);
     // Clients may have written in a gap.
     const before = previous === undefined ? undefined : head?.request;
     const next = { newest, filesInFolder: count + 1, last: mark, request: request ?? before ?? mark, plainThrough };
-    await writeHead(archive, next, found.value);
+    await writeHead(archive, next, found);
     this.#head = next;
     this.#seenAtMs = Date.now();
     this.#recordWhenDue();
