@@ -5,6 +5,7 @@
 import { BlockWriter, MemoryRows, newSortedMap, noRows, positionOf, readWrites } from "@synod/rows/internal";
 import { RowsDamaged, sizeOfRow } from "@synod/rows/internal";
 import type { Position, Row, RowSource, RowView } from "@synod/rows/internal";
+import { Gaps } from "./gaps.ts";
 
 /** A key with its present value. Keys and values are byte strings. */
 export interface Cell {
@@ -35,6 +36,8 @@ const valueFactor = 4;
 /** A scan reads this many rows of the store at first, and twice as many each time, up to the second number. */
 const firstChunk = 16;
 const maxChunk = 512;
+/** A scan that passes this many deleted rows at once remembers them as a gap. */
+const minGapRows = 4;
 
 export class Rows {
   /** Grows with each write of this executor. */
@@ -57,6 +60,7 @@ export class Rows {
   #changed = new Map<string, Entry>();
   #sorted = newSortedMap<Entry>();
   #unsorted: Entry[] = [];
+  readonly #gaps = new Gaps();
   /** The entries of each block that the store lacks, beginning with the oldest. */
   #blocks: { readonly number: number; readonly entries: readonly Entry[] }[] = [];
   /** The cache forgets its older half when the newer one is full. */
@@ -96,6 +100,7 @@ export class Rows {
     this.#changed = new Map();
     this.#sorted = newSortedMap();
     this.#unsorted = [];
+    this.#gaps.clear();
     this.#blocks = [];
     this.#recent = new Map();
     this.#older = new Map();
@@ -170,17 +175,38 @@ export class Rows {
 
   /** The rows from `from` on and before `to`. It sees the writes that are made while it runs, and leaves the cache as it is. */
   *scan(from: string, to: string, isReverse = false): Generator<Cell & { readonly value: string }, undefined> {
-    const stored = this.#storedRows(from, to, isReverse);
+    /** The key that it has passed last, unless it has moved `from` or `to` since. */
+    let last: string | undefined;
+    /** Where the keys without a row have begun, and how many deleted rows it has met there. */
+    let gapEdge = isReverse ? to : from;
+    let deleted = 0;
+    if (isReverse) to = this.#gaps.skip(to, true);
+    else from = this.#gaps.skip(from, false);
+    let stored = this.#storedRows(from, to, isReverse);
     let row = stored.next().value;
-    for (let last: string | undefined; ;) {
+    for (;;) {
       const changed = this.#nextChanged(last, from, to, isReverse);
       const isStored =
         row !== undefined && (changed === undefined || (isReverse ? row.key > changed.key : row.key < changed.key));
       const next = isStored && row !== undefined ? (this.#recent.get(row.key) ?? newEntry(row.key, row)) : changed;
-      if (next === undefined) return undefined;
-      last = next.key;
-      if (hasValue(next)) yield next;
-      if (row?.key === last) row = stored.next().value;
+      if (next === undefined || hasValue(next)) {
+        if (deleted >= minGapRows) this.#gaps.add(isReverse ? to : gapEdge, isReverse ? gapEdge : from);
+        if (next === undefined) return undefined;
+        deleted = 0;
+        last = next.key;
+        yield next;
+        if (row?.key === last) row = stored.next().value;
+        continue;
+      }
+      if (last !== undefined) gapEdge = isReverse ? last : `${last}\0`;
+      last = undefined;
+      deleted += 1;
+      if (isReverse) to = this.#gaps.skip(next.key, true);
+      else from = this.#gaps.skip(`${next.key}\0`, false);
+      if (row?.key === next.key) row = stored.next().value;
+      if (row === undefined || (isReverse ? row.key < to : row.key >= from)) continue;
+      stored = this.#storedRows(from, to, isReverse);
+      row = stored.next().value;
     }
   }
 
@@ -258,6 +284,7 @@ export class Rows {
   #change(entry: Entry, value: string | undefined): void {
     const { key } = entry;
     this.onWrite?.(entry);
+    if (entry.value === undefined && value !== undefined) this.#gaps.split(key);
     entry.value = value;
     entry.decoded = undefined;
     if (entry.isChanged) return;
