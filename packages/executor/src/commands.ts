@@ -6,7 +6,10 @@ import type { Clock } from "./clock.ts";
 import { callFunction, checkedInput } from "./functions.ts";
 import type { Machines, Running } from "./machines.ts";
 import { TableCall } from "./tables/table-call.ts";
+import type { Timers } from "./timers.ts";
 import { Transaction } from "./transaction.ts";
+
+const hasReturned = "the command has returned, so its context cannot be used any more; commands are synchronous";
 
 export class Commands {
   readonly #machines: Machines;
@@ -67,7 +70,7 @@ export class Commands {
 
   get #present(): Transaction {
     if (this.#transaction !== undefined) return this.#transaction;
-    throw new TypeError("the command has returned, so its context cannot be used any more; commands are synchronous");
+    throw new TypeError(hasReturned);
   }
 
   #contextOf(running: Running): CommandContext {
@@ -86,7 +89,7 @@ export class Commands {
         if (!Number.isFinite(delayMs)) throw new RangeError(`after: expected milliseconds, got ${delayMs}`);
         return byCommand(running.code, (name, input) => this.#setTimer(running, delayMs, name, input));
       },
-      cancel: (id: number) => void this.#present.timersOf(running.data).byId.delete(id),
+      cancel: (id: number) => this.#timersOf(running).delete(id),
       machine: (other: MachineDefinition) => {
         if (typeof other?.commands !== "object") throw new TypeError("machine: expected the result of defineMachine");
         return byCommand(other, (name, input) => this.#call(other, name, input, copyOf));
@@ -133,13 +136,15 @@ export class Commands {
     }
   }
 
-  #setTimer({ code, data }: Running, delayMs: number, command: string, value: unknown): number {
+  #setTimer(running: Running, delayMs: number, command: string, value: unknown): number {
     const input = copyOf(value);
-    checkedInput(code, command, input);
-    const timers = this.#present.timersOf(data);
-    const id = (timers.last += 1);
-    timers.byId.set(id, { at: this.#now + Math.max(0, delayMs), command, input });
-    return id;
+    checkedInput(running.code, command, input);
+    return this.#timersOf(running).add({ at: this.#now + Math.max(0, delayMs), command, input });
+  }
+
+  #timersOf({ data }: Running): Timers {
+    if (this.#transaction === undefined) throw new TypeError(hasReturned);
+    return data.timers;
   }
 
   #newId(): string {

@@ -9,7 +9,7 @@ import { Clock } from "./clock.ts";
 import { Commands } from "./commands.ts";
 import { builtInFigures, machineFigures, type Figures } from "./figures.ts";
 import { endOfList, readClock, readItems, writeClock, writeItem } from "./batches/items.ts";
-import { Machines, type FailedBegin, type Running } from "./machines.ts";
+import { Machines, type FailedBegin } from "./machines.ts";
 import { needsCode, Queries, readAsked } from "./queries.ts";
 import { Quota } from "./quota.ts";
 import { isCommand, readRequest, Requests } from "./requests.ts";
@@ -139,6 +139,7 @@ export class Executor<BuiltInFigures extends object = object> {
     this.#unmet = turn.unmet;
     this.#quota.quotaBytes = turn.quotaBytes;
     this.#quota.rowLimitBytes = turn.rowLimitBytes;
+    if (isInCharge) for (const data of this.#machines.loaded) data.moveEarlierTimers(this.#machines.catalog);
     const mayRun = isInCharge && this.#hasCode(this.#machines.outdated);
     const requests = this.#slice(mayRun ? turn.requests : [], (entry) => this.#request(entry));
     // Workers renew their leases before the timers of these run.
@@ -240,16 +241,17 @@ export class Executor<BuiltInFigures extends object = object> {
   /** Returns when the next one is due, on the host's clock. */
   #runTimers(): number {
     let nextInMs = this.#machines.outdated.length > 0 ? lackingMs : Infinity;
-    for (const { name } of [...this.#machines.loaded]) {
+    for (const { name, timers } of [...this.#machines.loaded]) {
       const need = { machine: name, version: 0 };
-      const dueInMs = (): number => (this.#machines.dataOf(name)?.timers.earliest?.at ?? Infinity) - this.#clock.read();
-      const running = dueInMs() <= 0 && this.#hasCode([need]) ? this.#machines.find(need) : undefined;
+      const nowMs = this.#clock.read();
+      const running = timers.nextMs(nowMs) <= nowMs && this.#hasCode([need]) ? this.#machines.find(need) : undefined;
       if (running !== undefined)
-        this.#slice(dueIds(running, this.#clock.read()), (id) => (this.#requests.runTimer(running, id), true));
+        this.#slice(running.data.timers.due(nowMs), (id) => (this.#requests.runTimer(running, id), true));
     }
     // A timer may have set others, in any machine.
     for (const { name, version, timers } of this.#machines.loaded) {
-      const inMs = (timers.earliest?.at ?? Infinity) - this.#clock.read();
+      const nowMs = this.#clock.read();
+      const inMs = timers.nextMs(nowMs) - nowMs;
       nextInMs = Math.min(nextInMs, this.#machines.has({ machine: name, version }) ? inMs : lackingMs);
     }
     return this.#host.nowMs() + nextInMs;
@@ -272,9 +274,4 @@ export class Executor<BuiltInFigures extends object = object> {
 
 function noStore(place: string): never {
   throw new Error(`this executor cannot open the rows at ${place}`);
-}
-
-function* dueIds({ data: { timers } }: Running, nowMs: number): Generator<number, undefined> {
-  for (let due = timers.earliest; due !== undefined && due.at <= nowMs; due = timers.earliest) yield due.id;
-  return undefined;
 }

@@ -22,6 +22,7 @@ export { faultOfNames, isDefinitions } from "./machine-list.ts";
 export { Journal } from "./journal.ts";
 export { Rows } from "./rows.ts";
 export { Machine, type Roots } from "./machine.ts";
+export type { Timer } from "./timers.ts";
 export type { FailedBegin } from "./machines.ts";
 export type { TablesCopy } from "./tables/copies.ts";
 export type { IndexSummary, TableSummary } from "./tables/summaries.ts";

@@ -5,6 +5,7 @@
  *     head    version u32 | estimated memory integer | timers u32 | then integers: birth | oldest | base | end of base | next
  *     entry   kind u8 | bytes
  */
+import { sizeOfRow } from "@synod/rows/internal";
 import { byteString, ByteReader, ByteWriter } from "@synod/wire/internal";
 import type { Summary } from "./batches/items.ts";
 import { keySpace } from "./key-spaces.ts";
@@ -28,14 +29,16 @@ type Places = Record<(typeof places)[number], number>;
 export class Journal {
   readonly name: string;
   summary: Summary = { version: 0, sizeBytes: 0, timers: 0 };
-  readonly #rows: Rows;
+  readonly rows: Rows;
   readonly #at: Places = { birth: 0, oldest: 0, base: 0, endOfBase: 0, next: 0 };
   /** Where the base that is being written has begun. */
   #nextBase = 0;
+  /** Undefined until somebody asks. */
+  #sizeBytes: number | undefined;
 
   /** @param head its stored value; none for a machine that has not begun */
   constructor(rows: Rows, name: string, head?: string) {
-    this.#rows = rows;
+    this.rows = rows;
     this.name = name;
     if (head === undefined) return;
     const reader = new ByteReader(bytesOf([head], 0));
@@ -50,6 +53,15 @@ export class Journal {
 
   get hasOldEntries(): boolean {
     return this.#at.oldest < this.#at.base;
+  }
+
+  /** What its entries take of the rows. The first call reads all of them. */
+  get sizeBytes(): number {
+    if (this.#sizeBytes !== undefined) return this.#sizeBytes;
+    const { length } = this.#keyOf(0);
+    let sum = 0;
+    for (const entry of this.#entries(this.#at.oldest, this.#at.next)) sum += sizeOfRow(length, entry.length);
+    return (this.#sizeBytes = sum);
   }
 
   readBase(): Uint8Array {
@@ -107,8 +119,10 @@ export class Journal {
     const end = Math.min(at.base, at.oldest + maxDeletes);
     for (let sizeBytes = 0; at.oldest < end && sizeBytes < maxDeletedBytes; at.oldest++) {
       const key = this.#keyOf(at.oldest);
-      sizeBytes += this.#rows.get(key)?.length ?? 0;
-      this.#rows.set(key, undefined);
+      const length = this.rows.get(key)?.length ?? 0;
+      sizeBytes += length;
+      if (this.#sizeBytes !== undefined) this.#sizeBytes -= sizeOfRow(key.length, length);
+      this.rows.set(key, undefined);
     }
   }
 
@@ -120,24 +134,26 @@ export class Journal {
     head.integer(Math.max(0, Math.round(summary.sizeBytes)));
     head.u32(summary.timers);
     for (const place of places) head.integer(this.#at[place]);
-    this.#rows.set(keySpace.head + this.name, byteString(head.view()));
+    this.rows.set(keySpace.head + this.name, byteString(head.view()));
   }
 
   remove(): void {
-    for (let number = this.#at.oldest; number < this.#at.next; number++) this.#rows.set(this.#keyOf(number), undefined);
-    this.#rows.set(keySpace.head + this.name, undefined);
+    for (let number = this.#at.oldest; number < this.#at.next; number++) this.rows.set(this.#keyOf(number), undefined);
+    this.rows.set(keySpace.head + this.name, undefined);
   }
 
   #add(bytes: Uint8Array, kind: string, lastKind: string): void {
     for (let start = 0; start < bytes.length; start += maxEntryBytes) {
       const end = Math.min(start + maxEntryBytes, bytes.length);
       const entry = (end === bytes.length ? lastKind : kind) + byteString(bytes, start, end);
-      this.#rows.add(this.#keyOf(this.#at.next++), entry);
+      const key = this.#keyOf(this.#at.next++);
+      this.rows.add(key, entry);
+      if (this.#sizeBytes !== undefined) this.#sizeBytes += sizeOfRow(key.length, entry.length);
     }
   }
 
   *#entries(from: number, to: number): Generator<string, undefined> {
-    for (const { value } of this.#rows.scan(this.#keyOf(from), this.#keyOf(to))) yield value;
+    for (const { value } of this.rows.scan(this.#keyOf(from), this.#keyOf(to))) yield value;
     return undefined;
   }
 

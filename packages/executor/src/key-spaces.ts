@@ -5,8 +5,10 @@ export const keySpace = {
   journal: "\x02",
   /** What tables and indexes there are. */
   catalog: "\x03",
-  /** The rows of tables, and the entries of their indexes. */
+  /** The rows of tables, and the entries of their indexes. Timers are stored like a table. */
   table: "\x04",
   /** The number of rows with a prefix. */
   count: "\x05",
+  /** By the name of a machine: the head of its timers. */
+  timers: "\x06",
 } as const;

@@ -3,10 +3,12 @@ import { partBytes } from "@synod/replica/internal";
 import { Holders, readValue, ValueWriter, applyWrites } from "@synod/values/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { writeSummary, type Summary } from "./batches/items.ts";
+import { EarlierTimers, type TimersRoot } from "./earlier-timers.ts";
 import type { Journal } from "./journal.ts";
-import { TimerHeap, type Timers } from "./timer-heap.ts";
+import type { Catalog } from "./tables/catalog.ts";
+import { Timers } from "./timers.ts";
 
-export type Roots = readonly [state: object, timers: Timers];
+export type Roots = [state: object] | [state: object, earlierTimers: TimersRoot];
 
 /** The size of a piece of a new base. */
 const defaultPieceBytes = 256 * 1024;
@@ -24,7 +26,7 @@ const recountBytesPerMs = 10_000;
 export class Machine {
   readonly name: string;
   readonly roots: Roots;
-  readonly timers: TimerHeap;
+  timers: Timers;
   version = 0;
   /** An estimate of its memory. Each base corrects it. */
   sizeBytes = 0;
@@ -37,6 +39,8 @@ export class Machine {
   readonly writes = new ByteWriter();
   readonly #reader = new ByteReader(this.writes.memory);
   #journal: Journal;
+  /** Whether the base has a root that the objects no longer have. */
+  #isBaseOld = false;
   #counted: { baseBytes: number; writesBytes: number; sizeAtBase: number; basedAtMs: number };
   #rebase:
     | {
@@ -53,7 +57,7 @@ export class Machine {
     this.name = journal.name;
     // Only roots are written as a base.
     this.roots = readValue(new ByteReader(base), undefined, this.holders.add) as Roots;
-    this.timers = new TimerHeap(this.roots[1]);
+    this.timers = new Timers(journal.rows, journal.name);
     this.#journal = journal;
     this.#counted = { baseBytes: base.length, writesBytes: 0, sizeAtBase: 0, basedAtMs: -Infinity };
     this.#follow(journal, undefined);
@@ -65,11 +69,19 @@ export class Machine {
 
   /** Whether it has work for the next turn. */
   get isBusy(): boolean {
-    return this.#rebase !== undefined || this.#journal.hasOldEntries;
+    return this.#rebase !== undefined || this.#journal.hasOldEntries || this.#isBaseOld || this.roots.length > 1;
   }
 
   get summary(): Summary {
-    return { version: this.version, sizeBytes: this.sizeBytes, timers: this.roots[1].byId.size };
+    const timers = this.timers.hasChanged ? this.timers.count : this.#journal.summary.timers;
+    return { version: this.version, sizeBytes: this.sizeBytes, timers };
+  }
+
+  /** Called in each turn in charge, before its commands. */
+  moveEarlierTimers(catalog: Catalog): void {
+    if (!(this.timers instanceof EarlierTimers)) return;
+    this.timers.move(catalog);
+    if (this.timers.haveMoved) this.#dropEarlierTimers();
   }
 
   /** Applies what another executor has added to its journal. */
@@ -88,11 +100,12 @@ export class Machine {
   endTurn(batch: ByteWriter, nowMs: number, pieceBytes = defaultPieceBytes): void {
     const { length: writesBytes } = this.writes;
     const journal = this.#journal;
-    if (writesBytes === 0 && !this.isBusy) return;
+    if (writesBytes === 0 && !this.isBusy && !this.timers.hasChanged) return;
     if (writesBytes > 0) journal.addWrites(this.writes.take(Math.min(2 * writesBytes, partBytes)));
     this.#counted.writesBytes += writesBytes;
     if (this.#rebase !== undefined) this.#rebase.writesBytes += writesBytes;
-    else if (this.#needsBase(nowMs, pieceBytes)) {
+    else if (this.#isBaseOld || this.#needsBase(nowMs, pieceBytes)) {
+      this.#isBaseOld = false;
       const value = new ValueWriter(this.roots);
       const holders = new Holders();
       value.onShared = holders.add;
@@ -102,6 +115,7 @@ export class Machine {
     this.#writePiece(Math.max(pieceBytes, rebaseSpeed * Math.min(writesBytes, pieceBytes)), nowMs);
     journal.deleteOldEntries();
     journal.save(this.summary);
+    this.timers.hasChanged = false;
     writeSummary(batch, this.name, this.summary);
   }
 
@@ -114,6 +128,17 @@ export class Machine {
     this.#rebase = undefined;
     this.version = journal.summary.version;
     this.sizeBytes = journal.summary.sizeBytes;
+    const [, root] = this.roots;
+    const earlierTimers = root && new EarlierTimers(journal.rows, this.name, root);
+    this.timers = earlierTimers ?? new Timers(journal.rows, this.name);
+    if (earlierTimers?.haveMoved === true) this.#dropEarlierTimers();
+  }
+
+  #dropEarlierTimers(): void {
+    this.roots.pop();
+    this.timers = new Timers(this.#journal.rows, this.name);
+    this.#rebase = undefined;
+    this.#isBaseOld = true;
   }
 
   #apply(writeSets: ByteReader): void {

@@ -7,11 +7,12 @@ import { beginItem, writeSummary, type Summary } from "./batches/items.ts";
 import { Journal } from "./journal.ts";
 import type { Rows } from "./rows.ts";
 import { Machine, type Roots } from "./machine.ts";
-import { firstRoots, migratedRoots } from "./migration.ts";
+import { firstState, migratedState } from "./migration.ts";
 import type { Invocations } from "./invocations.ts";
 import { Catalog } from "./tables/catalog.ts";
 import { deploy, tablesFor } from "./tables/deploy.ts";
 import type { StoredTables } from "./tables/table-call.ts";
+import { Timers } from "./timers.ts";
 import { invocationKind } from "./turn.ts";
 
 /** A machine whose data have the version of its code. */
@@ -81,6 +82,13 @@ export class Machines {
     let sum = 0;
     for (const { sizeBytes } of this.#loaded.values()) sum += sizeBytes;
     for (const { summary } of this.#foreign.values()) sum += summary.sizeBytes;
+    return sum;
+  }
+
+  /** What the journals take of the rows. */
+  get journalBytes(): number {
+    let sum = 0;
+    for (const each of [this.#loaded, this.#foreign]) for (const { journal } of each.values()) sum += journal.sizeBytes;
     return sum;
   }
 
@@ -192,6 +200,7 @@ export class Machines {
     this.#foreign.get(name)?.journal.remove();
     if (!this.#foreign.delete(name)) return false;
     this.catalog.save(name, []);
+    new Timers(this.rows, name).drop(this.catalog);
     beginItem(this.#batch, "remove", name);
     return true;
   }
@@ -209,19 +218,22 @@ export class Machines {
     const call = old === undefined ? "initial" : "migrate";
     const notify = (notice: string): void => this.#notify(`the machine ${name}: ${notice}`);
     const tablesOf = (step: MachineDefinition): StoredTables => deploy(this.catalog, step, old?.version ?? 0, notify);
-    // `migrate` gets a copy, so that it changes nothing if it fails.
-    const roots = (): Roots =>
-      old === undefined
-        ? firstRoots(code, tablesOf)
-        : migratedRoots(code, readValue(new ByteReader(baseOf(old.roots).base)) as Roots, old.version, tablesOf);
+    const roots = (): Roots => {
+      if (old === undefined) return [firstState(code, tablesOf)];
+      const [state, ...others] = old.roots;
+      // `migrate` gets a copy, so that it changes nothing if it fails.
+      const [copy] = readValue(new ByteReader(baseOf([state]).base)) as Roots;
+      return [migratedState(code, copy, old.timers, old.version, tablesOf), ...others];
+    };
     try {
       // A command that calls this machine may still be undone.
       this.rows.lastingly(() => {
         const invocation = [invocationKind.begin, crc32c(utf8(name)), version] as const;
-        const { base, sizeBytes, timers } = this.#invocations.run(invocation, name, call, () => baseOf(roots()));
+        const { base, sizeBytes } = this.#invocations.run(invocation, name, call, () => baseOf(roots()));
         const journal = old?.journal ?? new Journal(this.rows, name);
         journal.begin(base);
-        journal.save({ version, sizeBytes, timers });
+        journal.save({ version, sizeBytes, timers: old?.summary.timers ?? 0 });
+        if (old === undefined) new Timers(this.rows, name).create(this.catalog);
         this.#running.delete(name);
         this.#loaded.set(name, new Machine(journal, base));
         writeSummary(this.#batch, name, journal.summary);
@@ -239,8 +251,8 @@ export class Machines {
 }
 
 /** @throws TypeError if they are not plain data */
-function baseOf(roots: Roots): { readonly base: Uint8Array; readonly sizeBytes: number; readonly timers: number } {
+function baseOf(roots: Roots): { readonly base: Uint8Array; readonly sizeBytes: number } {
   const base = new ByteWriter();
   const sizeBytes = writeExact(base, roots, noLimit, [["state", roots[0]]]);
-  return { base: base.view(), sizeBytes, timers: roots[1].byId.size };
+  return { base: base.view(), sizeBytes };
 }

@@ -3,21 +3,27 @@ import type { MachineDefinition } from "@synod/machines/internal";
 import { messageOf } from "@synod/replica/internal";
 import { exactKindOf, isObject } from "@synod/values/internal";
 import { checkedInput } from "./functions.ts";
-import type { Roots } from "./machine.ts";
 import { TableCall, type StoredTables } from "./tables/table-call.ts";
+import type { Timers } from "./timers.ts";
 
 /** Gives the machine the tables of a version. */
 type Deploy = (code: MachineDefinition) => StoredTables;
 
 /** Throws what the user's code throws. */
-export function firstRoots(code: MachineDefinition, deploy: Deploy): Roots {
+export function firstState(code: MachineDefinition, deploy: Deploy): object {
   deploy(code);
-  return [besideTables(asState(code.initial()), code), { last: 0, byId: new Map() }];
+  return besideTables(asState(code.initial()), code);
 }
 
 /** May change the old state. Throws what the user's code throws, or why the data do not fit the new version. */
-export function migratedRoots(code: MachineDefinition, [state, timers]: Roots, from: number, deploy: Deploy): Roots {
-  for (const { command, input } of timers.byId.values()) {
+export function migratedState(
+  code: MachineDefinition,
+  state: object,
+  timers: Timers,
+  from: number,
+  deploy: Deploy,
+): object {
+  for (const [, { command, input }] of timers.all()) {
     try {
       if (!Object.hasOwn(code.commands, command)) throw new TypeError("there is no such command");
       checkedInput(code, command, input);
@@ -26,7 +32,7 @@ export function migratedRoots(code: MachineDefinition, [state, timers]: Roots, f
       throw new TypeError(`a timer waits for the command ${command}, but ${messageOf(cause)}; ${advice}`, { cause });
     }
   }
-  return [besideTables(migrated(code, state, from, deploy), code), timers];
+  return besideTables(migrated(code, state, from, deploy), code);
 }
 
 function migrated(code: MachineDefinition, state: object, from: number, deploy: Deploy): object {

@@ -22,15 +22,15 @@ export class Quota {
   }
 
   get areRowsFull(): boolean {
-    return this.#machines.rows.sizeBytes >= this.rowLimitBytes;
+    return this.#areRowsAbove(this.rowLimitBytes - 1);
   }
 
   /** Like `admit`, for a command that has written its rows. @param beforeBytes the size of all rows before it */
   admitRows(machine: string, beforeBytes: number, share: number): void {
     const { sizeBytes } = this.#machines.rows;
-    if (sizeBytes <= beforeBytes || sizeBytes <= share * this.rowLimitBytes || share === Infinity) return;
+    if (sizeBytes <= beforeBytes || share === Infinity || !this.#areRowsAbove(share * this.rowLimitBytes)) return;
     const message =
-      `the rows of all machines take ${mebibytes(beforeBytes)}, this call adds ${sizeBytes - beforeBytes} bytes, and their limit is ` +
+      `the rows of all machines take ${mebibytes(beforeBytes - this.#machines.journalBytes)}, this call adds ${sizeBytes - beforeBytes} bytes, and their limit is ` +
       `${mebibytes(this.rowLimitBytes)}; delete rows, or raise rowLimitBytes`;
     throw this.#refusal(machine, message);
   }
@@ -45,9 +45,15 @@ export class Quota {
     const limit = isHeap ? "their executor's heap has room for" : "the store leaves them of the quota";
     const remedy = isHeap ? "give Node more memory with --max-old-space-size" : "raise quotaBytes";
     const message =
-      `machines, timers and jobs take ${mebibytes(sizeBytes)}, this call adds ${Math.ceil(growthBytes)} bytes, and ${limit} ` +
+      `the objects of machines take ${mebibytes(sizeBytes)}, this call adds ${Math.ceil(growthBytes)} bytes, and ${limit} ` +
       `${mebibytes(this.#limitBytes)}; remove data, or ${remedy}`;
     throw this.#refusal(machine, message);
+  }
+
+  /** Journals do not count, because their objects count for the quota, and no user can shorten them. */
+  #areRowsAbove(limitBytes: number): boolean {
+    const { sizeBytes } = this.#machines.rows;
+    return sizeBytes > limitBytes && sizeBytes - this.#machines.journalBytes > limitBytes;
   }
 
   #refusal(machine: string, message: string): Error {

@@ -2,7 +2,7 @@
 import { CallAborted, machineCallKind, readCallName, type MachineCall } from "@synod/machines/internal";
 import type { FailedTimer } from "@synod/machines/internal";
 import { beginDone, EntryHeader, messageOf, RefusalError, utf8, utf8Text } from "@synod/replica/internal";
-import { copyOf, readValue } from "@synod/values/internal";
+import { readValue } from "@synod/values/internal";
 import { ByteReader, ByteWriter, crc32c, DecodeError } from "@synod/wire";
 import type { Commands } from "./commands.ts";
 import { writeReply } from "./batches/items.ts";
@@ -90,23 +90,22 @@ export class Requests {
 
   runTimer(running: Running, id: number): void {
     const { commands } = this.#parts;
-    const { name } = running.data;
-    const { command, input } = running.data.roots[1].byId.get(id) ?? { command: "", input: undefined };
-    const withoutTimer = (): Transaction => {
-      const transaction = new Transaction();
-      transaction.timersOf(running.data).byId.delete(id);
-      return transaction;
-    };
+    const { name, timers } = running.data;
+    const { command, input } = timers.get(id);
     let commit: () => void;
     try {
       commit = this.#invoke([invocationKind.timer, crc32c(utf8(name)), id], name, command, () => {
-        const transaction = withoutTimer();
-        commands.run(transaction, running, command, copyOf(input));
+        const transaction = new Transaction();
+        timers.delete(id);
+        commands.run(transaction, running, command, input);
         return this.#prepare(transaction, name, command, timerShare);
       });
     } catch (failure) {
-      const transaction = withoutTimer();
-      const notice = this.#keep(transaction, { machine: name, id, command, input, failure });
+      const transaction = new Transaction();
+      // The command may have changed its input.
+      const timer = { machine: name, id, command, input: timers.get(id).input, failure };
+      timers.delete(id);
+      const notice = this.#keep(transaction, timer);
       commit = transaction.prepare(() => undefined);
       this.#parts.notify(notice);
     }

@@ -2,7 +2,6 @@
 import { Change, applyWrites } from "@synod/values/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import type { Machine } from "./machine.ts";
-import type { Timers } from "./timer-heap.ts";
 
 export class Transaction {
   /** That of the calling command. This one changes its drafts, so the caller may catch an error and go on. */
@@ -16,10 +15,6 @@ export class Transaction {
 
   stateOf(machine: Machine): object {
     return this.#changeOf(machine).root(0);
-  }
-
-  timersOf(machine: Machine): Timers {
-    return this.#changeOf(machine).root(1) as Timers;
   }
 
   /**
@@ -88,5 +83,5 @@ export class Transaction {
 }
 
 function viewsOf(change: Change): readonly object[] {
-  return [change.root(0), change.root(1)];
+  return [change.root(0)];
 }

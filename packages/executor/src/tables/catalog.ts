@@ -97,13 +97,16 @@ export class Catalog {
   /** The tables and indexes that the machine no longer has are deleted later. */
   save(machine: string, tables: readonly TableRecord[]): void {
     const kept = idsOf(tables);
-    for (const id of idsOf(this.tablesOf(machine)).filter((each) => !kept.includes(each))) {
-      this.rows.set(droppedStart + bytesOfId(id), "");
-      this.hasDropped = true;
-    }
+    for (const id of idsOf(this.tablesOf(machine))) if (!kept.includes(id)) this.drop(id);
     const text = tables.length === 0 ? undefined : textOfValue(tables);
     this.rows.set(machineStart + machine, text);
     this.#take(machine, text);
+  }
+
+  /** The rows with this id are deleted later. */
+  drop(id: number): void {
+    this.rows.set(droppedStart + bytesOfId(id), "");
+    this.hasDropped = true;
   }
 
   /** Deletes a row of a dropped table or index for each step. */

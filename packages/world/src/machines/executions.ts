@@ -2,14 +2,7 @@
  * Finds out which runs of users' code the log has chosen, and in which order. A state of the machines has the number of the batches
  * that lead to it. It checks that an epoch has one executor, and that no answer leaves before its state is chosen.
  */
-import {
-  commandInvocation,
-  endOfList,
-  readReply,
-  type Item,
-  type Roots,
-  type Invocation,
-} from "@synod/executor/internal";
+import { commandInvocation, endOfList, readReply, type Item, type Invocation } from "@synod/executor/internal";
 import { readCount, ReplyReader } from "@synod/replica/internal";
 import { ByteReader, crc32c } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
@@ -18,7 +11,7 @@ import { ChosenBatches } from "../check/batches.ts";
 import { readEntries } from "../check/entries.ts";
 import type { ExecutedRequest } from "../check/sessions.ts";
 import { sameValue } from "../check/values.ts";
-import { dropsBase, itemsOf, LoadedMachines } from "./loaded.ts";
+import { dropsBase, itemsOf, LoadedMachines, type MachineValues } from "./loaded.ts";
 import type { CodeRun, TakenTurn } from "./simulated-executor.ts";
 
 /** A command or query of a client. */
@@ -55,7 +48,7 @@ interface Seen {
 export class Executions {
   readonly #loaded = new LoadedMachines();
   /** The machines after all chosen batches. */
-  readonly machines: ReadonlyMap<string, Roots> = this.#loaded.roots;
+  readonly machines: ReadonlyMap<string, MachineValues> = this.#loaded.roots;
   readonly #judge: Judge;
   readonly #report: Report;
   readonly #reached: Tally;

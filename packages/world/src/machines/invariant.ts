@@ -1,5 +1,5 @@
 /** The judge of a user's machine. It never runs a command again, because that may use anything outside the state. */
-import { readClock, invocationKind, type Roots, type TablesCopy } from "@synod/executor/internal";
+import { readClock, invocationKind, type TablesCopy } from "@synod/executor/internal";
 import { readCallName, readOutcome, type MachineDefinition } from "@synod/machines/internal";
 import { messageOf, RefusalError } from "@synod/replica/internal";
 import { readValue as readPlainData, writeExact as writePlainData } from "@synod/values/internal";
@@ -7,6 +7,7 @@ import { ByteReader, ByteWriter } from "@synod/wire";
 import type { Tally } from "../base/tally.ts";
 import type { Report } from "../base/violation.ts";
 import type { ChosenBatch, Judge } from "./executions.ts";
+import type { MachineValues } from "./loaded.ts";
 import { showCall } from "./show.ts";
 import type { CodeRun } from "./simulated-executor.ts";
 
@@ -29,7 +30,7 @@ export interface Execution {
 export interface InvariantOptions {
   readonly machine: MachineDefinition;
   /** Its data after the batches before the present one. */
-  readonly roots: () => Roots | undefined;
+  readonly roots: () => MachineValues | undefined;
   readonly report: Report;
   readonly reached: Tally;
   /** Gets a copy of the state after each execution, and may throw. */

@@ -1,16 +1,28 @@
 /** The data of machines as objects, from blocks of rows: those of the chosen batches, or a copy of the rows of a replica. */
-import { Journal, keySpace, Machine, readItems, Rows, type Item, type Roots } from "@synod/executor/internal";
+import {
+  Journal,
+  keySpace,
+  Machine,
+  readItems,
+  Rows,
+  type Item,
+  type Roots,
+  type Timer,
+} from "@synod/executor/internal";
 import { PartsReader } from "@synod/replica/internal";
 import { MemoryRows, readWrites } from "@synod/rows/internal";
 import { readValue as readPlainData } from "@synod/values/internal";
 import { ByteReader } from "@synod/wire";
+
+/** The objects of a machine, and its timers in the order of their ids. */
+export type MachineValues = readonly [state: object, timers: { last: number; readonly byId: Map<number, Timer> }];
 
 export function itemsOf(list: readonly Uint8Array[]): readonly Item[] {
   return [...readItems(new PartsReader(list))];
 }
 
 export class LoadedMachines {
-  readonly roots = new Map<string, Roots>();
+  readonly roots = new Map<string, MachineValues>();
   readonly #machines = new Map<string, Machine>();
   readonly #store = new MemoryRows();
 
@@ -30,13 +42,14 @@ export class LoadedMachines {
   }
 
   /** Brings the objects up to date with the rows. */
-  load(): ReadonlyMap<string, Roots> {
+  load(): ReadonlyMap<string, MachineValues> {
     this.roots.clear();
     for (const journal of this.#journals()) {
       let machine = this.#machines.get(journal.name);
       if (machine !== undefined && journal.continues(machine.journal)) machine.follow(journal);
       else this.#machines.set(journal.name, (machine = new Machine(journal)));
-      this.roots.set(journal.name, machine.roots);
+      const { roots, timers } = machine;
+      this.roots.set(journal.name, [roots[0], { last: timers.last, byId: new Map(timers.all()) }]);
     }
     return this.roots;
   }

@@ -1,12 +1,12 @@
 /** Machines on plain objects, without drafts, records or journals. A command changes copies, which replace the originals if it returns. */
-import type { Roots } from "@synod/executor/internal";
 import { newJob, queues } from "@synod/jobs/internal";
 import type { CommandContext, MachineDefinition, NewJobOptions } from "@synod/machines/internal";
+import type { MachineValues } from "./loaded.ts";
 import { convertedRows, plainTable, type PlainRows } from "./plain-table.ts";
 
 export interface PlainMachine {
   readonly code: MachineDefinition;
-  readonly roots: Roots;
+  readonly roots: MachineValues;
   readonly tables: Readonly<Record<string, PlainRows>>;
 }
 

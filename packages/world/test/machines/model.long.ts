@@ -18,7 +18,7 @@ test("a run with commands that are not deterministic keeps all rules, and repeat
 });
 
 test("two rolling deploys refuse no call", () => {
-  const { violation, reached } = runOf({ seed: 10, faults: ["none"] });
+  const { violation, reached } = runOf({ seed: 19, faults: ["none"] });
   expect({ violation, reached }).toMatchObject({ violation: undefined, reached: { "machine-migrate": 2 } });
   expect(reached).not.toHaveProperty("machine-calls-refused");
 });

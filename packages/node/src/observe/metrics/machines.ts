@@ -65,7 +65,7 @@ export const machineMetrics: readonly Metric[] = [
   {
     name: "synod_machine_state_bytes",
     type: "gauge",
-    help: "The estimated memory of one machine with its timers; only on the leader.",
+    help: "The estimated memory of one machine; only on the leader.",
     read: byMachine(({ sizeBytes }) => Math.round(sizeBytes)),
   },
   {

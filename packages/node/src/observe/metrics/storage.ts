@@ -78,7 +78,7 @@ export const storageMetrics: readonly Metric[] = [
   {
     name: "synod_machine_bytes",
     type: "gauge",
-    help: "The estimated memory of machines, timers and jobs; only with multi and cheap.",
+    help: "The estimated memory of machines and jobs; only with multi and cheap.",
     read: fieldOf("learner", "machineBytes"),
   },
   {
