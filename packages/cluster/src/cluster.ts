@@ -239,6 +239,11 @@ export class Cluster implements AsyncDisposable {
     return this.#jobs.schedule(name, options, handler);
   }
 
+  /** Removes a schedule for all instances. Resolves with false if there is none with this name. */
+  removeSchedule(name: string, options?: CallOptions): Promise<boolean> {
+    return this.#jobs.removeSchedule(name, options);
+  }
+
   /**
    * Defines a durable workflow: a function whose steps are stored, so that any instance can continue it. Without a function, it only
    * starts, signals and awaits runs.

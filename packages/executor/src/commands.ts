@@ -5,18 +5,27 @@ import { copyOf } from "@synod/values/internal";
 import type { Clock } from "./clock.ts";
 import { callFunction, checkedInput } from "./functions.ts";
 import type { Machines, Running } from "./machines.ts";
+import { Table, type Access } from "./tables/handles.ts";
 import { TableCall } from "./tables/table-call.ts";
 import type { Timers } from "./timers.ts";
 import { Transaction } from "./transaction.ts";
 
 const hasReturned = "the command has returned, so its context cannot be used any more; commands are synchronous";
 
+interface OpenAccess extends Access {
+  isOpen: boolean;
+}
+
 export class Commands {
+  /** What the last command has added to the rows for work that was accepted, such as a signal. No limit refuses that. */
+  grantedBytes = 0;
   readonly #machines: Machines;
   readonly #clock: Clock;
   readonly #random: () => number;
   /** That of the command that runs. */
   #transaction: Transaction | undefined;
+  /** Gives it the tables of other machines. */
+  #access: OpenAccess = { isOpen: false, mayWrite: true, reads: undefined };
   #now = 0;
   /** A call of a machine whose code this node lacks. A command must not go on as if that machine had refused it. */
   #refusal: RefusalError | undefined;
@@ -40,9 +49,15 @@ export class Commands {
   run(transaction: Transaction, running: Running, name: string, input: unknown): unknown {
     this.#now = this.#clock.read();
     this.#refusal = undefined;
-    const answer = this.#within(transaction, running, name, input);
-    this.#requireNoRefusal();
-    return answer;
+    this.grantedBytes = 0;
+    this.#access = { isOpen: true, mayWrite: true, reads: undefined };
+    try {
+      const answer = this.#within(transaction, running, name, input);
+      this.#requireNoRefusal();
+      return answer;
+    } finally {
+      this.#access.isOpen = false;
+    }
   }
 
   #requireNoRefusal(): void {
@@ -95,7 +110,10 @@ export class Commands {
         return byCommand(other, (name, input) => this.#call(other, name, input, copyOf));
       },
       ...this.#added,
-      ...(this.#machines.builtIn.has(running.code.name) && { machineByName: this.#machineByName }),
+      ...(this.#machines.builtIn.has(running.code.name) && {
+        machineByName: this.#machineByName,
+        tablesOf: this.#tablesOf,
+      }),
     };
     // The types of the functions follow from the definitions.
     return context as unknown as CommandContext;
@@ -110,6 +128,12 @@ export class Commands {
     };
   };
 
+  readonly #tablesOf = ({ name, version }: MachineDefinition): object => {
+    const tables: Record<string | symbol, Table> = {};
+    for (const [each, table] of this.#require(name, version).tables) tables[each] = new Table(this.#access, table);
+    return tables;
+  };
+
   /** Machines share no objects, so the input and the answer are copies. */
   #call<Answer>(
     { name: machine, version }: MachineDefinition,
@@ -120,9 +144,12 @@ export class Commands {
     const outer = this.#present;
     const inner = new Transaction(outer);
     const running = this.#require(machine, version);
-    return this.#machines.rows.atomically(() => {
+    const { rows, builtIn } = this.#machines;
+    const beforeBytes = rows.sizeBytes;
+    return rows.atomically(() => {
       const answer = copy(this.#within(inner, running, name, copyOf(input)));
       inner.commitTo(outer);
+      if (builtIn.get(machine)?.newWork.has(name) === false) this.grantedBytes += rows.sizeBytes - beforeBytes;
       return answer;
     });
   }
@@ -147,8 +174,10 @@ export class Commands {
     return data.timers;
   }
 
+  /** It begins with the time, so that new rows lie together on the disk. */
   #newId(): string {
-    return [this.#random(), this.#random()].map((part) => Math.floor(part * 2 ** 53).toString(36)).join("-");
+    const parts = [this.#now, Math.floor(this.#random() * 2 ** 53), Math.floor(this.#random() * 2 ** 26)];
+    return parts.map((part) => part.toString(36)).join("-");
   }
 }
 

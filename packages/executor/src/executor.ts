@@ -46,6 +46,8 @@ export class Executor<BuiltInFigures extends object = object> {
   /** Whether the feed has brought rows that the machines do not have yet. */
   #hasNews = false;
   #epoch = 0;
+  /** That of the last turn. */
+  #place: string | undefined;
   /** What this turn has produced so far. */
   readonly #batch = new ByteWriter();
   readonly #lacks: Need[] = [];
@@ -94,9 +96,18 @@ export class Executor<BuiltInFigures extends object = object> {
   /** With the calls since the last figures. Undefined unless it is in charge. */
   takeFigures(): (Figures & BuiltInFigures) | undefined {
     if (!this.#machines.mayBegin) return undefined;
-    const machines = machineFigures(this.#machines, this.#invocations.takeUsage(), this.#tableWork.summaries);
-    const added = builtInFigures(this.#machines, this.#clock.read()) as BuiltInFigures;
-    return { epoch: this.#epoch, machines, ...added };
+    try {
+      if (!this.#rows.begin(this.#place)) return undefined;
+      const added = builtInFigures(this.#machines, this.#clock.read()) as BuiltInFigures;
+      const machines = machineFigures(this.#machines, this.#invocations.takeUsage(), this.#tableWork.summaries);
+      return { epoch: this.#epoch, machines, ...added };
+    } catch (failure) {
+      // The next turn reports it.
+      if (this.#rows.fault !== undefined) return undefined;
+      throw failure;
+    } finally {
+      this.#rows.end();
+    }
   }
 
   /** For tests, within a turn: the tables of all machines that have some. */
@@ -187,6 +198,7 @@ export class Executor<BuiltInFigures extends object = object> {
     // Its figures count only the calls of that epoch.
     if (epoch !== this.#epoch) this.#invocations.takeUsage();
     this.#epoch = epoch;
+    this.#place = place;
     for (const part of feed) this.#feed.push(part);
     const parts = isFed ? this.#feed.splice(0) : [];
     const reader = new PartsReader(parts);

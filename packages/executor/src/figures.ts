@@ -1,6 +1,7 @@
 /** What an executor tells operators about its machines. */
 import type { Usage } from "./invocations.ts";
 import type { Machines } from "./machines.ts";
+import { TableCall } from "./tables/table-call.ts";
 import type { TableSummary } from "./tables/summaries.ts";
 
 const unused: Usage = { calls: 0, callMs: 0, aborts: 0 };
@@ -29,8 +30,12 @@ export function machineFigures(
   }));
 }
 
-/** What the built-in machines say about their states, in one object. */
+/** What the built-in machines say about their tables, in one object. */
 export function builtInFigures(machines: Machines, nowMs: number): object {
-  const parts = Array.from(machines.builtIn, ([name, each]) => each.figures?.(machines.dataOf(name)?.roots[0], nowMs));
+  const parts = Array.from(machines.builtIn, ([machine, each]) => {
+    const tables = machines.find({ machine, version: 0 })?.tables;
+    if (tables === undefined) return each.figures?.(undefined, nowMs);
+    return new TableCall(tables, false).run({}, (state) => each.figures?.(state, nowMs));
+  });
   return Object.assign({}, ...parts);
 }

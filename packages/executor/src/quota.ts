@@ -28,10 +28,10 @@ export class Quota {
   /** Like `admit`, for a command that has written its rows. @param beforeBytes the size of all rows before it */
   admitRows(machine: string, beforeBytes: number, share: number): void {
     const { sizeBytes } = this.#machines.rows;
-    if (sizeBytes <= beforeBytes || share === Infinity || !this.#areRowsAbove(share * this.rowLimitBytes)) return;
+    if (sizeBytes <= beforeBytes || !this.#areRowsAbove(share * this.rowLimitBytes)) return;
     const message =
       `the rows of all machines take ${mebibytes(beforeBytes - this.#machines.journalBytes)}, this call adds ${sizeBytes - beforeBytes} bytes, and their limit is ` +
-      `${mebibytes(this.rowLimitBytes)}; delete rows, or raise rowLimitBytes`;
+      `${mebibytes(this.rowLimitBytes)}; delete rows, lower keepMs of workflows, or raise rowLimitBytes`;
     throw this.#refusal(machine, message);
   }
 
@@ -39,7 +39,7 @@ export class Quota {
   admit(machine: string, growthBytes: number, share: number): void {
     if (growthBytes <= 0) return;
     const { sizeBytes, loaded } = this.#machines;
-    if (sizeBytes + growthBytes <= share * this.#limitBytes || share === Infinity) return;
+    if (sizeBytes + growthBytes <= share * this.#limitBytes) return;
     for (const each of loaded) each.needsRecount = true;
     const isHeap = this.#heapBytes < this.quotaBytes;
     const limit = isHeap ? "their executor's heap has room for" : "the store leaves them of the quota";

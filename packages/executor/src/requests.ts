@@ -164,12 +164,12 @@ export class Requests {
   }
 
   #prepare(transaction: Transaction, machine: string, command: string, share: number): () => void {
-    const builtIn = this.#parts.machines.builtIn.get(machine);
-    const allowed = builtIn === undefined ? share : (builtIn.shares.get(command) ?? Infinity);
-    const { quota } = this.#parts;
+    const { machines, commands, quota } = this.#parts;
+    const isAccepted = machines.builtIn.get(machine)?.newWork.has(command) === false;
     return transaction.prepare((growthBytes) => {
-      quota.admitRows(machine, this.#rowBytes, allowed);
-      quota.admit(machine, growthBytes, allowed);
+      if (!isAccepted) quota.admitRows(machine, this.#rowBytes + commands.grantedBytes, share);
+      // A run may call a machine that has objects.
+      quota.admit(machine, growthBytes, isAccepted ? timerShare : share);
     });
   }
 }

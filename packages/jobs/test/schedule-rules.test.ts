@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { encodeRule, nextTime, type Rule } from "../src/worker/rules.ts";
+import { encodeRule, nextTime, type Rule } from "../src/machine/rules.ts";
 
 const berlin = { cron: "30 2 * * *", timeZone: "Europe/Berlin" };
 

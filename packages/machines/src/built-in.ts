@@ -3,6 +3,7 @@ import type { Need } from "./calls.ts";
 import { defineMachine } from "./definition.ts";
 import type { CommandContext, ErrorClasses, MachineDefinition, MachineOptions, QueryContext } from "./definition.ts";
 import type { AnswerOf, InputOf, NamesOf } from "./inferred.ts";
+import type { TableDefinition, TableDefinitions, TablesOf } from "./table-types.ts";
 import type { FittingTimers } from "./timer-types.ts";
 
 /** @typeParam Figures what all built-in machines of an executor together tell operators */
@@ -10,12 +11,12 @@ export interface BuiltInMachine<Figures = object> {
   readonly definition: MachineDefinition;
   /** Returns what it adds to the context of every command. */
   readonly context?: (tools: ContextTools) => Partial<CommandContext>;
-  /** By command: the share of the quota up to which it may add data. The others have no limit, because they make room. */
-  readonly shares: ReadonlyMap<string, number>;
+  /** The commands that are refused at the limit of rows. The others serve work that was accepted, which must be able to end. */
+  readonly newWork: ReadonlySet<string>;
   /** What its callers get in place of `QuotaExceeded`. */
   readonly quotaError?: new (message: string) => Error;
-  /** @param state undefined before its first call; it may be of an earlier version */
-  figures?(state: object | undefined, nowMs: number): Partial<Figures>;
+  /** @param tables undefined until this version has begun */
+  figures?(tables: object | undefined, nowMs: number): Partial<Figures>;
   /** Returns the call of its own command that keeps a failed timer of any machine, and a notice for the node's log. */
   readonly keepFailedTimer?: (timer: FailedTimer) => {
     readonly command: string;
@@ -48,6 +49,10 @@ export interface FailedTimer {
 export interface BuiltInContext<Timers extends string | object = string> extends CommandContext<Timers> {
   /** For a machine whose definition the caller lacks. @throws RefusalError if this node lacks its code, too */
   readonly machineByName: (need: Need) => NamedMachine;
+  /** The tables of another built-in machine, until the command returns. */
+  readonly tablesOf: <Tables>(
+    machine: Pick<MachineDefinition, "name" | "version"> & { readonly tables: Tables },
+  ) => TablesOf<Tables>;
 }
 
 export interface NamedMachine {
@@ -61,17 +66,22 @@ export interface NamedMachine {
 type Functions<State, Context> = Readonly<Record<string, (state: State, input: never, context: Context) => unknown>>;
 type Nothing = Record<never, never>;
 
-/** Like `defineMachine`, for commands that take a `BuiltInContext`. It runs only as the definition of a `BuiltInMachine`. */
+/** Like `defineMachine`, for a machine that has only tables, and whose commands take a `BuiltInContext`. It runs only as the definition of a `BuiltInMachine`. */
 export const defineBuiltIn = defineMachine as <
-  State extends object,
+  Tables extends TableDefinitions,
   CommandName extends string,
-  Commands extends Functions<State, BuiltInContext<CommandName>>,
-  Queries extends Functions<State, QueryContext>,
+  Commands extends Functions<NoInfer<TablesOf<Tables>>, BuiltInContext<CommandName>>,
+  Queries extends Functions<NoInfer<TablesOf<Tables>>, QueryContext>,
   Errors extends ErrorClasses = Nothing,
   OldState = never,
 >(
   module: { readonly url?: string },
-  options: MachineOptions<State, Commands, Queries, Nothing, Errors, OldState> & {
+  options: MachineOptions<Nothing, Commands, Queries, Nothing, Errors, OldState, Tables> & {
     readonly commands: Readonly<Record<CommandName, unknown>>;
   } & NoInfer<FittingTimers<Commands, Nothing>>,
-) => NoInfer<MachineDefinition<State, Commands, Queries, Nothing, Errors, Nothing>>;
+) => NoInfer<MachineDefinition<Nothing, Commands, Queries, Nothing, Errors, Tables>>;
+
+/** For a table whose rows hold values of users, which have limits of their own. */
+export function withLargeRows<Definition extends TableDefinition>(definition: Definition): Definition {
+  return { ...definition, maxRowBytes: Infinity };
+}

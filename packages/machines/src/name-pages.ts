@@ -1,4 +1,5 @@
 /** Lists of queues, schedules and workflows come in pages, in the order of their names. */
+import type { RowPage, RowPageOptions } from "./table-types.ts";
 
 export interface NamePage<Summary> {
   readonly summaries: readonly Summary[];
@@ -8,17 +9,12 @@ export interface NamePage<Summary> {
 
 const pageNames = 250;
 
-/** @param after empty for the first page. @param summarize returns undefined to leave a name out */
-export function pageByName<Value, Summary>(
-  byName: ReadonlyMap<string, Value>,
+/** @param after empty for the first page */
+export function pageByName<Row, Summary>(
+  table: { page(options: RowPageOptions<string>): RowPage<Row> },
   after: string,
-  summarize: (name: string, value: Value) => Summary | undefined,
+  summarize: (row: Row) => Summary,
 ): NamePage<Summary> {
-  const left = [...byName.keys()].filter((name) => name > after).toSorted();
-  const names = left.slice(0, pageNames);
-  const summaries = names.flatMap((name) => {
-    const value = byName.get(name);
-    return (value === undefined ? undefined : summarize(name, value)) ?? [];
-  });
-  return { summaries, next: left.length > pageNames ? names.at(-1) : undefined };
+  const { rows, next } = table.page({ limit: pageNames, after: after === "" ? undefined : after });
+  return { summaries: rows.map(summarize), next };
 }

@@ -1,6 +1,6 @@
 /** The names that only Synod's own packages use. They may change in any release. */
 export { builtInMachines, type BuiltInFigures } from "./machine/built-in.ts";
-export { decodeEntry, type RunName, type RunState, type StepKind, type StepOutcome } from "./machine/history.ts";
+export { decodeEntries, type RunName, type RunState, type StepKind, type StepOutcome } from "./machine/history.ts";
 export { defaultKeepMs, encodeSignal, encodeValue, workflowLimits } from "./machine/limits.ts";
 export type { RunSummary, WorkflowSummary } from "./machine/reads.ts";
 export { workflows } from "./machine/workflows.ts";

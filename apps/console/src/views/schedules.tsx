@@ -27,7 +27,6 @@ export function Schedules(): JSX.Element {
 }
 
 function showNext({ stage, at }: ScheduleSummary): string {
-  if (stage === "unplanned") return "when an instance with this schedule has planned it";
   return stage === "due" ? `due since ${showTime(at)}` : `${showTime(at)} (${showDue(at)})`;
 }
 

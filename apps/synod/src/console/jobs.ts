@@ -6,7 +6,7 @@ import { BadRequest, pageRows, type Asked } from "./request.ts";
 import type { Source } from "./source.ts";
 import { showLine, showWhole } from "./values.ts";
 
-/** A page begins at the stage and place of a job, so it reads none of those before it. */
+/** A page begins at the stage and position of a job, so it reads none of those before it. */
 export async function jobsView(cluster: Source["cluster"], asked: Asked): Promise<Views["jobs"]> {
   // `jobPages` refuses other states.
   const range = { queue: asked.text("queue"), state: asked.text("state") as JobState, from: startOf(asked) };
@@ -14,7 +14,7 @@ export async function jobsView(cluster: Source["cluster"], asked: Asked): Promis
   const rows: JobRow[] = [];
   for await (const jobs of jobPages(cluster.clientOf(queues), range, asked.options)) {
     for (const job of jobs) {
-      if (rows.length === pageRows) return { rows, counts, next: `${job.stage}.${job.place}` };
+      if (rows.length === pageRows) return { rows, counts, next: `${job.stage}.${job.position.join(".")}` };
       const info = infoOf(job, range.state);
       rows.push({ ...info, data: showLine(info.data) });
     }
@@ -22,12 +22,12 @@ export async function jobsView(cluster: Source["cluster"], asked: Asked): Promis
   return { rows, counts };
 }
 
-function startOf(asked: Asked): { readonly stage: string; readonly place: number } | undefined {
+function startOf(asked: Asked): { readonly stage: string; readonly position: readonly [number, number] } | undefined {
   const from = asked.optional("from");
   if (from === undefined) return undefined;
-  const [, stage, place] = /^([a-z]+)\.(-?\d{1,16})$/.exec(from) ?? [];
+  const [, stage, rank, place] = /^([a-z]+)\.(\d{1,16})\.(-?\d{1,16})$/.exec(from) ?? [];
   if (stage === undefined) throw new BadRequest("from: expected the next of an earlier page");
-  return { stage, place: Number(place) };
+  return { stage, position: [Number(rank), Number(place)] };
 }
 
 export async function jobView(queue: Queue<unknown>, asked: Asked): Promise<Views["job"]> {

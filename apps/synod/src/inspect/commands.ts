@@ -14,7 +14,7 @@ const schedulesCommand = Command.make(
   answering(async ({ cluster, options }) => {
     const all = await cluster.inspect().schedules(options);
     const rows = all.map(({ name, rule, stage, at }) => {
-      const next = { planned: "at", due: "waits for an instance since", unplanned: "no instance has planned it since" };
+      const next = { planned: "at", due: "waits for an instance since" };
       return [name, rule, `${next[stage]} ${showTime(at)}`];
     });
     return { lines: table(["schedule", "rule", "next run"], rows, "no schedules"), data: all };

@@ -11,6 +11,12 @@ export interface Link {
   readonly session: Pick<MachineSession, "submitCommand" | "submitQuery">;
   readonly time: Time;
   readonly isClosed: () => boolean;
+  /** A random number for the process. All its jobs and runs die together. */
+  readonly instance: number;
+  /** Returns a random whole number below 2 ** 52. */
+  readonly randomId: () => number;
+  /** Keeps the leases of the instance while its event loop is blocked, until the returned function is called. */
+  readonly keepAlive?: (() => () => void) | undefined;
   /** Changes when the cluster is restored or recovered. Missing if a worker cannot outlive its cluster. */
   readonly generation?: (() => number | undefined) | undefined;
   /** Replaces the timeouts of workers where none can die, so that a test's clock need not stop for each extension. */

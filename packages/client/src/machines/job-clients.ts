@@ -1,5 +1,5 @@
 /** The queues, schedules and workflows of one cluster object. */
-import { passed, promiseOf, type Link } from "@synod/calls/internal";
+import { passed, promiseOf, type CallOptions, type Link } from "@synod/calls/internal";
 import { queues, schedules } from "@synod/jobs/internal";
 import { closeDeadlineOf, Queue, startSchedule } from "@synod/jobs/internal/worker";
 import type { QueueOptions, Schedule, ScheduleHandler, ScheduleOptions } from "@synod/jobs/internal/worker";
@@ -18,6 +18,10 @@ export interface JobConnection extends Pick<Connection, "time" | "generation" | 
 
 /** After their last steps, a cluster that closes waits this long for its runs to be handed over. Otherwise their leases expire. */
 const handOverMs = 1000;
+
+const randomId = (): number => Math.floor(Math.random() * 2 ** 52);
+/** Stands for this process. */
+const instance = randomId();
 
 export class JobClients {
   readonly #machines: MachineClients;
@@ -42,6 +46,10 @@ export class JobClients {
 
   async schedule(name: string, options: ScheduleOptions, handler: ScheduleHandler): Promise<Schedule> {
     return startSchedule(this.#machines.of(schedules), this.#linked(), name, options, handler);
+  }
+
+  async removeSchedule(name: string, options?: CallOptions): Promise<boolean> {
+    return this.#machines.of(schedules).remove(name, options);
   }
 
   // The types of a workflow follow from its function and schemas.
@@ -71,7 +79,7 @@ export class JobClients {
     const definition = definitionOf(name, ...rest);
     const runner = new WorkflowRunner(this.#linked(), definition);
     this.#runners.add(runner);
-    return new Workflow(client, name, definition, (deadlineMs) => this.#close(runner, deadlineMs));
+    return new Workflow(client, name, { definition, runner, close: (deadlineMs) => this.#close(runner, deadlineMs) });
   }
 
   async #close(runner: WorkflowRunner, deadlineMs: number): Promise<void> {
@@ -88,6 +96,8 @@ export class JobClients {
       session: session.stayAtLeader(),
       time,
       isClosed: () => connection.isClosed,
+      instance,
+      randomId,
       generation,
       soon: (run) => void setImmediate(run),
       ...this.#overrides,

@@ -107,6 +107,11 @@ export class TestCluster implements AsyncDisposable {
     return this.#jobs.schedule(name, options, handler);
   }
 
+  /** Removes a schedule for all instances. Resolves with false if there is none with this name. */
+  removeSchedule(name: string, options?: CallOptions): Promise<boolean> {
+    return this.#jobs.removeSchedule(name, options);
+  }
+
   get workflow(): WorkflowOf {
     return this.#jobs.workflow;
   }

@@ -27,15 +27,15 @@ export function requireFields(value: unknown, table: string, what: string): asse
 }
 
 /** @throws TypeError if it is not plain data; RangeError if it is too large */
-export function encodeRow(value: unknown, version: number, table: string): EncodedRow {
+export function encodeRow(value: unknown, version: number, table: string, maxBytes = maxRowBytes): EncodedRow {
   requireFields(value, table, "a row");
   const header = `${version}:`;
   const flat = flatCopyOf(header, value);
-  if (flat !== undefined && flat.text.length <= maxRowBytes)
+  if (flat !== undefined && flat.text.length <= maxBytes)
     return { text: flat.text, row: flat.copy as Fields, isImmutable: true };
   const refusal = (): Error =>
-    new RangeError(`${table}: a row may take at most ${maxRowBytes} bytes; split it into several rows`);
-  const text = header + textOfValue(value, { maxBytes: maxRowBytes, refusal }, "row");
+    new RangeError(`${table}: a row may take at most ${maxBytes} bytes; split it into several rows`);
+  const text = header + textOfValue(value, { maxBytes, refusal }, "row");
   const row = decodeRow(text);
   return { text, row, isImmutable: freeze(row) };
 }

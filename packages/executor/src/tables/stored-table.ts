@@ -15,6 +15,7 @@ export class StoredTable {
   readonly indexes: readonly StoredIndex[];
   readonly schema: StandardSchema | undefined;
   readonly #version: number;
+  readonly #maxRowBytes: number | undefined;
   /** The conversions that some rows may still need, beginning with the earliest. */
   readonly #steps: readonly (readonly [version: number, step: RowConversion])[];
   /** The same string is quicker to find than an equal one. */
@@ -30,6 +31,7 @@ export class StoredTable {
     this.indexes = indexes.map((index) => new StoredIndex(rows, record, index));
     this.schema = code?.tables[name]?.schema;
     this.#version = code?.version ?? 0;
+    this.#maxRowBytes = code?.tables[name]?.maxRowBytes;
     const steps =
       pass === undefined ? [] : [...conversionsOf(code, name)].filter(([version]) => pass.steps.includes(version));
     this.#steps = steps.toSorted(([one], [other]) => one - other);
@@ -68,7 +70,7 @@ export class StoredTable {
 
   /** @throws TypeError, RangeError */
   encode(row: unknown): EncodedRow {
-    return encodeRow(row, this.#version, this.record.name);
+    return encodeRow(row, this.#version, this.record.name, this.#maxRowBytes);
   }
 
   /** @throws TypeError, RangeError */

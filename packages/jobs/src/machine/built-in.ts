@@ -4,11 +4,11 @@ import { noLimit } from "@synod/values/internal";
 import { boundedFigures } from "./bounded-figures.ts";
 import { encodeData } from "./job-data.ts";
 import { summaryOf, type QueueSummary } from "./job-lists.ts";
-import { jobLimits } from "./limits.ts";
-import { newJob } from "./new-job.ts";
-import type { QueueOwner, Queues } from "./queue-state.ts";
-import { defineQueues, queues, timerQueueOf } from "./queues.ts";
-import { schedules } from "./schedules.ts";
+import { jobLimits } from "../limits.ts";
+import type { QueueTables } from "./job-line.ts";
+import { newJob, timerQueueOf } from "./new-job.ts";
+import { queues } from "./queues.ts";
+import { defineSchedules, type ScheduledWorkflows } from "./schedules.ts";
 
 /** A queue whose next job has waited this long is in trouble. */
 const slowMs = 60_000;
@@ -17,31 +17,25 @@ export interface QueueFigures {
   readonly queues: readonly QueueSummary[];
 }
 
-export function builtInQueues(owners: readonly QueueOwner[]): BuiltInMachine<QueueFigures> {
-  return {
-    definition: defineQueues(owners),
-    context: ({ call, newId }) => ({
-      queue: (queue) => ({
-        add(data, options = {}) {
-          const job = newJob(queue, data, options, newId);
-          return { id: job.id, isDuplicate: !call(queues, "add", job) };
-        },
-      }),
+export const builtInQueues: BuiltInMachine<QueueFigures> = {
+  definition: queues,
+  context: ({ call, newId }) => ({
+    queue: (queue) => ({
+      add(data, options = {}) {
+        const job = newJob(queue, data, options, newId);
+        return { id: job.id, isDuplicate: !call(queues, "add", job) };
+      },
     }),
-    shares: new Map([["add", 1]]),
-    quotaError: QueueFull,
-    figures,
-    keepFailedTimer,
-  };
-}
-
-export const builtInSchedules: BuiltInMachine = {
-  definition: schedules,
-  shares: new Map([
-    ["define", 1],
-    ["startRun", 1],
-  ]),
+  }),
+  newWork: new Set(["add", "configure"]),
+  quotaError: QueueFull,
+  figures,
+  keepFailedTimer,
 };
+
+export function builtInSchedules(workflows: ScheduledWorkflows): BuiltInMachine {
+  return { definition: defineSchedules(workflows), newWork: new Set(["define"]) };
+}
 
 function keepFailedTimer({ machine, id, command, input, failure }: FailedTimer) {
   const error = textOf(failure, jobLimits.errorLength);
@@ -52,8 +46,8 @@ function keepFailedTimer({ machine, id, command, input, failure }: FailedTimer) 
   };
 }
 
-function figures(state: Queues | undefined, nowMs: number): QueueFigures {
-  const all = Array.from(state?.byName.values() ?? [], (queue) => summaryOf(queue, nowMs));
+function figures(tables: QueueTables | undefined, nowMs: number): QueueFigures {
+  const all = tables === undefined ? [] : Array.from(tables.lines.rows(), (line) => summaryOf(tables, line, nowMs));
   return { queues: boundedFigures(all, isInTrouble, addQueues) };
 }
 

@@ -1,7 +1,7 @@
 /** The data of a job as the machine stores it: plain data in bytes, as a string with one character for each byte. */
 import { readValue, throughBytes, writeExact, type SizeLimit } from "@synod/values/internal";
 import { byteString } from "@synod/wire/internal";
-import { jobLimits } from "./limits.ts";
+import { jobLimits } from "../limits.ts";
 
 /** Stands for the output of a schema that has accepted the data as they are. No value has this encoding. */
 export const sameAsData = "";

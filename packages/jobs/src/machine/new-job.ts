@@ -1,7 +1,6 @@
 /** A job as a client or a command adds it. */
-import type { NewJobOptions } from "@synod/machines/internal";
+import { requireText, requireWhole, type NewJobOptions } from "@synod/machines/internal";
 import { encodeData } from "./job-data.ts";
-import { jobLimits } from "./limits.ts";
 
 export interface JobSettings {
   readonly delayMs: number;
@@ -12,39 +11,43 @@ export interface JobSettings {
   readonly maxBytes: number;
 }
 
-/** A setting is missing if it is the usual one. */
+/** For a missing setting, that of the queue applies. */
 export interface NewJob extends Partial<JobSettings> {
   readonly queue: string;
   readonly id: string;
+  /** Whether the caller has given the id. Only then does the queue's `keepIdMs` apply. */
+  readonly isNamed?: boolean | undefined;
   readonly key?: string | undefined;
   readonly data: string;
   /** What a schema has made of the data, or `sameAsData`. Missing if no schema has checked them. */
   readonly output?: string | undefined;
 }
 
-/** Most jobs have these, so they are neither sent nor stored. They belong to the version of the queues. */
-export const usualJobSettings: JobSettings = {
+/** Rows leave these out, so they belong to the version of the queues. */
+export const defaultJobSettings: JobSettings = {
   delayMs: 0,
   attempts: 5,
   backoffMs: 1000,
-  keepIdMs: 0,
-  maxJobs: 1_000_000,
-  maxBytes: jobLimits.sizeBytes / 2,
+  keepIdMs: 600_000,
+  maxJobs: Number.MAX_SAFE_INTEGER,
+  maxBytes: Number.MAX_SAFE_INTEGER,
 };
 
-/** `keepIdMs` applies only to an id that the caller gives. */
-export const defaultJobSettings: JobSettings = { ...usualJobSettings, keepIdMs: 600_000 };
-
+/** The names of Synod's own queues begin with this. */
+const reserved = "synod/";
 const settingNames = ["delayMs", "attempts", "backoffMs", "keepIdMs", "maxJobs", "maxBytes"] as const;
 const optionNames: ReadonlySet<string> = new Set(["id", "key", "delayMs", "attempts", "backoffMs", "keepIdMs"]);
 
-/** @throws TypeError for an unknown option, or data that is not plain; RangeError if it is too large */
+/**
+ * @param defaults those of the caller's `cluster.queue`
+ * @throws TypeError for an unknown option, or data that is not plain; RangeError if it is too large
+ */
 export function newJob(
   queue: string,
   data: unknown,
   options: NewJobOptions,
   newId: () => string,
-  defaults = defaultJobSettings,
+  defaults: Partial<JobSettings> = {},
 ): NewJob {
   for (const name in options) {
     if (!optionNames.has(name))
@@ -52,12 +55,42 @@ export function newJob(
         `add: there is no option ${name}; expected id, key, delayMs, attempts, backoffMs or keepIdMs`,
       );
   }
-  const { id = newId(), key, delayMs = defaults.delayMs, attempts = defaults.attempts } = options;
-  const { backoffMs = defaults.backoffMs, keepIdMs = options.id === undefined ? 0 : defaults.keepIdMs } = options;
-  const settings = { delayMs, attempts, backoffMs, keepIdMs, maxJobs: defaults.maxJobs, maxBytes: defaults.maxBytes };
+  const { id = newId(), key } = options;
+  const given: { readonly [Name in keyof JobSettings]?: number | undefined } = options;
   const job: { -readonly [Name in keyof NewJob]: NewJob[Name] } = { queue, id, data: encodeData(data) };
+  if (options.id !== undefined) job.isNamed = true;
   if (key !== undefined) job.key = key;
-  for (const name of settingNames) if (settings[name] !== usualJobSettings[name]) job[name] = settings[name];
+  for (const name of settingNames) {
+    const { [name]: value = name === "keepIdMs" && options.id === undefined ? undefined : defaults[name] } = given;
+    if (value !== undefined) job[name] = value;
+  }
   return job;
 }
-export type { AddedJob, JobOptions, NewJobOptions } from "@synod/machines/internal";
+
+/** Returns those that are given. @throws RangeError */
+export function checkedSettings(given: {
+  readonly [Name in keyof JobSettings]?: number | undefined;
+}): Partial<JobSettings> {
+  const settings: { -readonly [Name in keyof JobSettings]?: number } = {};
+  for (const name of settingNames) {
+    const value = given[name];
+    if (value === undefined) continue;
+    if (name === "attempts") requireWhole(name, value, 1, 1_000_000);
+    else if (name === "maxJobs" || name === "maxBytes") requireWhole(name, value, 1, Number.MAX_SAFE_INTEGER);
+    else requireWhole(name, value, 0);
+    settings[name] = value;
+  }
+  return settings;
+}
+
+/** @throws TypeError, RangeError */
+export function requireOwnQueue(name: string): void {
+  requireText("queue", name);
+  if (name.startsWith(reserved))
+    throw new RangeError(`queue: names that begin with ${reserved} are reserved; rename ${name}`);
+}
+
+/** The queue whose dead letters are the failed timers of a machine. Their data have `command` and `input`. */
+export function timerQueueOf(machine: string): string {
+  return `${reserved}timers/${machine}`;
+}

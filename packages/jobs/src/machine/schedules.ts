@@ -1,91 +1,138 @@
 /**
- * The machine of all schedules of a cluster. It decides when a run is due, and who starts it:
+ * The machine of all schedules of a cluster. It starts the runs of a workflow itself. For a handler, it lets one instance start:
  *
- *     define --> unplanned --plan--> planned --timer--> due --start--> unplanned
- *
- * It stores a rule as text, and never reads it. Clients compute the next time from the rule and the cluster's clock, and the first
- * `plan` counts.
+ *     define --> planned --timer--> due --start--> planned
  */
-import { defineMachine, type CommandContext, pageByName, requireText, requireWhole } from "@synod/machines/internal";
-import { jobLimits } from "./limits.ts";
+import {
+  defineBuiltIn,
+  pageByName,
+  requireText,
+  table,
+  type BuiltInContext,
+  type TablesOf,
+} from "@synod/machines/internal";
+import { jobLimits } from "../limits.ts";
+import { decodeData } from "./job-data.ts";
+import { nextTime } from "./rules.ts";
 
-/** Times are in milliseconds since 1970. */
 export interface ScheduleStatus {
-  rule: string;
-  stage: "unplanned" | "planned" | "due";
-  /** The time of the next run; while that is unplanned, the time that it must follow. */
-  at: number;
-}
-
-export interface ScheduleSummary extends Readonly<ScheduleStatus> {
-  readonly name: string;
-}
-
-type Schedules = Map<string, ScheduleStatus & { timer: number }>;
-
-interface Named {
-  readonly name: string;
-}
-
-interface Due extends Named {
+  readonly rule: string;
+  readonly stage: "planned" | "due";
+  /** The time of the next run, in milliseconds since 1970. */
   readonly at: number;
 }
 
-export const schedules = defineMachine(import.meta, {
-  name: "synod/schedules",
-  version: 1,
-  initial: (): Schedules => new Map(),
-  commands: {
-    /** A new rule replaces the planned run, but not one that is due. */
-    define(state, { name, rule }: Named & { readonly rule: string }, { now, cancel }): void {
-      requireText("name", name);
-      requireText("rule", rule, jobLimits.ruleLength);
-      const old = state.get(name);
-      if (old === undefined && state.size >= jobLimits.schedules) {
-        throw new RangeError(`the cluster has ${jobLimits.schedules} schedules, which is the limit; remove some`);
-      }
-      if (old?.rule === rule || old?.stage === "due") return void (old.rule = rule);
-      if (old !== undefined) cancel(old.timer);
-      state.set(name, { rule, stage: "unplanned", at: now, timer: 0 });
-    },
-    plan(state, { name, rule, at, nextAt }: Named & Omit<ScheduleStatus, "stage"> & { nextAt: number }, context): void {
-      const schedule = state.get(name);
-      if (schedule?.stage !== "unplanned" || schedule.rule !== rule || schedule.at !== at) return;
-      requireWhole("nextAt", nextAt, at + 1, Number.MAX_SAFE_INTEGER);
-      const timer = context.after(nextAt - context.now).wake({ name });
-      state.set(name, { rule, stage: "planned", at: nextAt, timer });
-    },
-    start,
-    /** Starts a run of a workflow in the same command, so that it does not depend on the caller. */
-    startRun(state, due: Due & { readonly workflow: string }, context): void {
-      const scheduledAt = new Date(due.at);
-      if (!start(state, due, context)) return;
-      context.workflow(due.workflow).start({ scheduledAt }, { id: `${due.name}/${scheduledAt.toISOString()}` });
-    },
-    remove(state, { name }: Named, { cancel }): boolean {
-      cancel(state.get(name)?.timer ?? 0);
-      return state.delete(name);
-    },
-    /** A timer runs this command. */
-    wake(state, { name }: Named, { now }): void {
-      const schedule = state.get(name);
-      if (schedule?.stage === "planned" && schedule.at <= now) schedule.stage = "due";
-    },
-  },
-  queries: {
-    summaries: (state, after: string) =>
-      pageByName(state, after, (name, { rule, stage, at }): ScheduleSummary => ({ name, rule, stage, at })),
-    status(state, name: string): ScheduleStatus | undefined {
-      const schedule = state.get(name);
-      return schedule && { rule: schedule.rule, stage: schedule.stage, at: schedule.at };
-    },
-  },
-});
+export interface ScheduleSummary extends ScheduleStatus {
+  readonly name: string;
+  /** The workflow whose runs it starts; undefined if instances run a handler. */
+  readonly workflow: string | undefined;
+}
 
-/** Returns true to one caller for each run. The next run follows the present time, so missed ones are left out. */
-function start(state: Schedules, { name, at }: Due, { now }: Pick<CommandContext, "now">): boolean {
-  const schedule = state.get(name);
-  if (schedule?.stage !== "due" || schedule.at !== at) return false;
-  Object.assign(schedule, { stage: "unplanned", at: now });
-  return true;
+export interface ScheduleDefinition {
+  readonly name: string;
+  readonly rule: string;
+  readonly workflow?: string | undefined;
+  /** An encoded object, whose fields each run gets beside `scheduledAt`. */
+  readonly input?: string | undefined;
+}
+
+export interface StoredSchedule extends ScheduleDefinition, ScheduleStatus {
+  readonly timer: number;
+  /** The id of the last run that it has started. */
+  readonly lastRun?: string | undefined;
+}
+
+export const scheduleTables = { schedules: table<StoredSchedule>()({ key: "name" }) };
+
+type Tables = TablesOf<typeof scheduleTables>;
+type Context = BuiltInContext<"wake">;
+
+/** What schedules need of the machine of workflows. */
+export interface ScheduledWorkflows {
+  /** @throws RangeError if no run can have this workflow */
+  readonly require: (workflow: string, context: Context) => void;
+  /** Whether this run still waits for its first instance, because none works on its workflow. */
+  readonly isUnserved: (workflow: string, id: string, context: Context) => boolean;
+}
+
+/** For those who call it. An executor runs the definition that knows the workflows. */
+export const schedules = defineSchedules({ require: () => undefined, isUnserved: () => false });
+
+export function defineSchedules(workflows: ScheduledWorkflows) {
+  return defineBuiltIn(import.meta, {
+    name: "synod/schedules",
+    version: 2,
+    tables: scheduleTables,
+    commands: {
+      /** A new rule replaces the planned run, but not one that is due. */
+      define(tables, { name, rule, workflow, input }: ScheduleDefinition, context: Context): void {
+        requireText("name", name);
+        requireText("rule", rule, jobLimits.ruleLength);
+        if (workflow !== undefined) workflows.require(workflow, context);
+        if (input !== undefined) requireText("input", input, jobLimits.scheduleInputBytes);
+        const nextAt = nextTime(rule, context.now);
+        const old = tables.schedules.get(name);
+        const keepsRun = old !== undefined && (old.rule === rule || old.at <= context.now);
+        const schedule = { ...old, name, rule, workflow, input };
+        if (!keepsRun) plan(tables, schedule, nextAt, context);
+        else if (old.stage === "due" && workflow !== undefined) plan(tables, schedule, old.at, context);
+        else tables.schedules.put({ ...old, ...schedule });
+      },
+      /** Returns true to one caller for each run. The next run follows the present time, so missed ones are left out. */
+      start(tables, { name, at }: { readonly name: string; readonly at: number }, context: Context): boolean {
+        const schedule = tables.schedules.get(name);
+        if (schedule?.stage !== "due" || schedule.at !== at) return false;
+        plan(tables, schedule, nextTime(schedule.rule, context.now), context);
+        return true;
+      },
+      remove({ schedules: all }, name: string, { cancel }: Context): boolean {
+        requireText("name", name);
+        cancel(all.get(name)?.timer ?? 0);
+        return all.delete(name);
+      },
+      /** A timer runs this command. */
+      wake(tables, { name }: { readonly name: string }, context: Context): void {
+        const schedule = tables.schedules.get(name);
+        if (schedule?.stage !== "planned" || schedule.at > context.now) return;
+        const { workflow, rule, lastRun } = schedule;
+        if (workflow === undefined) return void tables.schedules.update(name, { stage: "due" });
+        // The run that waits stands for all missed ones.
+        const isMissed = lastRun !== undefined && workflows.isUnserved(workflow, lastRun, context);
+        const started = isMissed ? lastRun : startRun(schedule, workflow, context);
+        plan(tables, { ...schedule, lastRun: started }, nextTime(rule, context.now), context);
+      },
+    },
+    queries: {
+      summaries: ({ schedules: all }, after: string) =>
+        pageByName(all, after, ({ name, rule, stage, at, workflow }): ScheduleSummary => ({
+          name,
+          rule,
+          stage,
+          at,
+          workflow,
+        })),
+      status({ schedules: all }, name: string): ScheduleStatus | undefined {
+        const schedule = all.get(name);
+        return schedule && { rule: schedule.rule, stage: schedule.stage, at: schedule.at };
+      },
+    },
+  });
+}
+
+function plan(
+  tables: Tables,
+  schedule: ScheduleDefinition & Partial<StoredSchedule>,
+  at: number,
+  context: Context,
+): void {
+  context.cancel(schedule.timer ?? 0);
+  const timer = context.after(at - context.now).wake({ name: schedule.name });
+  tables.schedules.put({ ...schedule, stage: "planned", at, timer });
+}
+
+function startRun({ name, at, input }: StoredSchedule, workflow: string, context: Context): string {
+  const scheduledAt = new Date(at);
+  const fields = input === undefined ? {} : Object(decodeData(input));
+  return context.workflow(workflow).start({ ...fields, scheduledAt }, { id: `${name}/${scheduledAt.toISOString()}` })
+    .id;
 }

@@ -16,7 +16,7 @@ export {
   type QueueWorker,
   type WorkOptions,
 } from "./queue.ts";
-export { encodeRule, nextTime, type Rule } from "./rules.ts";
+export { newId } from "./new-id.ts";
 export { ScheduleLoop } from "./schedule-loop.ts";
 export {
   startSchedule,
@@ -25,4 +25,4 @@ export {
   type ScheduleHandler,
   type ScheduleOptions,
 } from "./schedule.ts";
-export { WorkerLoop } from "./worker-loop.ts";
+export { hasNotRun, WorkerLoop, type Claim } from "./worker-loop.ts";

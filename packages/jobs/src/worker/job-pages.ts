@@ -1,6 +1,6 @@
 /** Reads the jobs in one state, page by page. */
 import type { QueryOptions, ClientOf } from "@synod/calls/internal";
-import type { JobPage, JobPageRequest, ListedJob } from "../machine/job-lists.ts";
+import type { JobPage, JobPageRequest, JobPosition, ListedJob } from "../machine/job-lists.ts";
 import type { queues } from "../machine/queues.ts";
 
 const stagesOf: Readonly<Record<string, readonly JobPageRequest["stage"][]>> = {
@@ -14,7 +14,7 @@ export interface JobRange {
   readonly queue: string;
   readonly state: string;
   /** Where a job of an earlier page has stood. */
-  readonly from?: { readonly stage: string; readonly place: number } | undefined;
+  readonly from?: { readonly stage: string; readonly position: JobPosition } | undefined;
 }
 
 /** @throws TypeError for an unknown state */
@@ -32,7 +32,7 @@ export async function* jobPages(
   for (const stage of stages.slice(passed)) {
     // A job that the caller retries may fail again, and would then be listed again and again.
     let left: number | undefined;
-    let from = stage === start?.stage ? start.place : undefined;
+    let from = stage === start?.stage ? start.position : undefined;
     do {
       const page: JobPage = await client.page({ queue, stage, from }, options);
       left ??= page.total;

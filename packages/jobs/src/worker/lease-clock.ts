@@ -1,31 +1,34 @@
 /** How much of its lease a worker has used up, and whether its process was blocked meanwhile. */
 import type { Time } from "@synod/calls/internal";
 
-/** A worker extends its lease this often within the timeout. */
-const extensions = 3;
-/** A worker gives up its jobs after this share of the timeout, because its timer may be late and its clock slow. */
+/** A worker renews its lease this often within the timeout. */
+const renewals = 3;
+/** A worker relies on this share of the timeout, because its timer may be late and its clock slow. */
 const trustedShare = 0.8;
 
 export class LeaseClock {
   readonly #time: Time;
   readonly #timeoutMs: number;
+  readonly #patienceMs: number;
   /** When the last answered command was sent. The lease lasts at least the timeout from then. */
-  #extendedAt = 0;
+  #renewedAt = 0;
   #tickedAt = 0;
   /** When a tick last came so late that the process must have been blocked. */
   #blockedAt = -Infinity;
   #stopTicks: (() => void) | undefined;
 
-  constructor(time: Time, timeoutMs: number) {
+  /** @param patienceMs how long running tasks go on without an answer, if that is longer than the timeout */
+  constructor(time: Time, timeoutMs: number, patienceMs = 0) {
     this.#time = time;
     this.#timeoutMs = timeoutMs;
+    this.#patienceMs = Math.max(patienceMs, trustedShare * timeoutMs);
   }
 
-  get mustExtend(): boolean {
-    return this.#ageMs >= this.#timeoutMs / extensions;
+  get mustRenew(): boolean {
+    return this.#ageMs >= this.#timeoutMs / renewals;
   }
 
-  /** Whether jobs may still run under the lease. */
+  /** Whether new tasks may start under the lease. */
   get isTrusted(): boolean {
     return this.#ageMs < trustedShare * this.#timeoutMs;
   }
@@ -34,13 +37,18 @@ export class LeaseClock {
     return this.#ageMs >= this.#timeoutMs;
   }
 
-  /** Whether the process was blocked since the last extension. If not, a late extension is the fault of an outage. */
-  get wasBlocked(): boolean {
-    return this.#blockedAt > this.#extendedAt || this.#isTickLate(this.#time.now());
+  /** Whether the running tasks must stop. The time for which the process was blocked says nothing about the cluster. */
+  get isCutOff(): boolean {
+    return this.#time.now() - Math.max(this.#renewedAt, this.#blockedAt) >= this.#patienceMs;
   }
 
-  extend(sentAt: number): void {
-    this.#extendedAt = sentAt;
+  /** Whether the process was blocked since the last renewal. If not, a late renewal is the fault of an outage. */
+  get wasBlocked(): boolean {
+    return this.#blockedAt > this.#renewedAt || (this.#stopTicks !== undefined && this.#isTickLate(this.#time.now()));
+  }
+
+  renew(sentAt: number): void {
+    this.#renewedAt = Math.max(this.#renewedAt, sentAt);
   }
 
   /** Begins to tick, unless it does already. */
@@ -61,10 +69,10 @@ export class LeaseClock {
   }
 
   get #ageMs(): number {
-    return this.#time.now() - this.#extendedAt;
+    return this.#time.now() - this.#renewedAt;
   }
 
   #isTickLate(nowMs: number): boolean {
-    return nowMs - this.#tickedAt >= this.#timeoutMs / extensions;
+    return nowMs - this.#tickedAt >= this.#timeoutMs / renewals;
   }
 }

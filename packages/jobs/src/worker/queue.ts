@@ -1,28 +1,37 @@
 /** A job queue as programs use it. */
-import { withoutContext, queryOptions, requireKnown, leavable, requireWanted, promiseOf } from "@synod/calls/internal";
+import {
+  Closed,
+  withoutContext,
+  queryOptions,
+  requireKnown,
+  leavable,
+  requireWanted,
+  promiseOf,
+} from "@synod/calls/internal";
 import type { CallOptions, QueryOptions, Known, ClientOf, Link } from "@synod/calls/internal";
 import { isFinalError, textOf, outputOf, requireText, requireWhole } from "@synod/machines/internal";
 import type { StandardSchema, AddedJob, JobOptions, NewJobOptions } from "@synod/machines/internal";
-import { randomUUID } from "node:crypto";
 import { decodeData, sameAsData } from "../machine/job-data.ts";
 import type { ListedJob } from "../machine/job-lists.ts";
-import { jobLimits } from "../machine/limits.ts";
-import { defaultJobSettings, newJob, type JobSettings } from "../machine/new-job.ts";
-import { requireJobSettings, type queues, type TakenJob } from "../machine/queues.ts";
+import { jobLimits } from "../limits.ts";
+import type { TakenJob } from "../machine/job-line.ts";
+import { checkedSettings, newJob, requireOwnQueue, timerQueueOf, type JobSettings } from "../machine/new-job.ts";
+import { queues } from "../machine/queues.ts";
 import { closeDeadlineOf, reporterOf, requireDone, requireFunction, type CloseOptions } from "./handlers.ts";
 import { jobPages } from "./job-pages.ts";
+import { newId } from "./new-id.ts";
 import { encodeOutput, storeOutput } from "./schema-output.ts";
 import { WorkerLoop } from "./worker-loop.ts";
 
 export interface AddOptions extends NewJobOptions, CallOptions {}
 
-/** The limits of a queue, and the defaults for its jobs. */
+/** The limits of a queue, and the defaults for its jobs. All but the schema are stored with the queue, and hold for all who add jobs. */
 export interface QueueOptions<Data = unknown, Input = Data> extends JobOptions {
   /** A Standard Schema. It runs once for a job, and handlers get its output, which must be plain data. */
   readonly schema?: StandardSchema<Input, Data> | undefined;
-  /** `add` fails with QueueFull at this many jobs, including dead letters and kept ids; 1,000,000 by default. */
+  /** `add` fails with QueueFull at this many jobs, including dead letters and kept ids; no limit by default. */
   readonly maxJobs?: number | undefined;
-  /** `add` fails with QueueFull at this many bytes of data and ids; 256 MiB by default. */
+  /** `add` fails with QueueFull at this many bytes of data and ids; no limit by default. */
   readonly maxBytes?: number | undefined;
 }
 
@@ -96,7 +105,9 @@ export class Queue<Data, Input = Data> {
   readonly #client: ClientOf<typeof queues>;
   readonly #link: () => Link;
   readonly #schema: StandardSchema<Input, Data> | undefined;
-  readonly #defaults: JobSettings;
+  readonly #defaults: Partial<JobSettings>;
+  /** Whether its options are stored, or on their way. */
+  #isConfigured: boolean;
 
   constructor(
     client: ClientOf<typeof queues>,
@@ -104,7 +115,7 @@ export class Queue<Data, Input = Data> {
     name: string,
     options: QueueOptions<Data, Input> = {},
   ) {
-    requireText("queue", name);
+    if (!String(name).startsWith(timerQueueOf(""))) requireOwnQueue(name);
     requireKnown("queue", options, queueOptions);
     const { schema, ...given } = options;
     if (schema !== undefined && typeof schema?.["~standard"]?.validate !== "function") {
@@ -114,24 +125,17 @@ export class Queue<Data, Input = Data> {
     this.#client = client;
     this.#link = link;
     this.#schema = schema;
-    this.#defaults = {
-      ...defaultJobSettings,
-      ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
-    };
-    requireJobSettings(this.#defaults);
+    this.#defaults = checkedSettings(given);
+    this.#isConfigured = Object.keys(this.#defaults).length === 0;
+    this.#configure();
   }
 
   /** Resolves when the job is stored. Rejects with QueueFull, InvalidInput, or as clients do. */
   async add(data: Input, options: AddOptions = {}): Promise<AddedJob> {
     requireKnown("add", options, addOptions);
     const { id, key, delayMs, attempts, backoffMs, keepIdMs, ...call } = options;
-    const job = newJob(
-      this.name,
-      data,
-      { id, key, delayMs, attempts, backoffMs, keepIdMs },
-      randomUUID,
-      this.#defaults,
-    );
+    const job = newJob(this.name, data, { id, key, delayMs, attempts, backoffMs, keepIdMs }, newId, this.#defaults);
+    this.#configure();
     const result = this.#schema?.["~standard"].validate(data);
     if (result === undefined) return { id: job.id, isDuplicate: !(await this.#client.add(job, call)) };
     // Only an asynchronous schema is awaited, so that jobs are stored in the order of the calls.
@@ -151,6 +155,8 @@ export class Queue<Data, Input = Data> {
     requireWhole("concurrency", concurrency, 1, 10_000);
     requireWhole("visibilityTimeoutMs", visibilityTimeoutMs, 100);
     const onError = reporterOf(`a worker of the queue ${this.name}`, options.onError);
+    requireOwnQueue(this.name);
+    this.#configure(onError);
     const link = this.#link();
     const attempt = async (
       taken: TakenJob,
@@ -172,6 +178,7 @@ export class Queue<Data, Input = Data> {
       }
     };
     const loop = new WorkerLoop(link, {
+      machine: queues,
       queue: this.name,
       concurrency,
       visibilityTimeoutMs: link.leaseMs ?? visibilityTimeoutMs,
@@ -217,6 +224,23 @@ export class Queue<Data, Input = Data> {
   async remove(id: string, options?: CallOptions): Promise<boolean> {
     requireText("id", id);
     return this.#client.remove({ queue: this.name, id }, options);
+  }
+
+  /** Later calls of this cluster object follow it. */
+  #configure(onError?: (error: unknown) => void): void {
+    if (this.#isConfigured) return;
+    this.#isConfigured = true;
+    void this.#store(onError);
+  }
+
+  /** A client that may only read is refused, and its reads need no options. So only a worker reports a failure, and `add` tries again. */
+  async #store(onError: ((error: unknown) => void) | undefined): Promise<void> {
+    try {
+      await this.#client.configure({ queue: this.name, ...this.#defaults }, { deadlineMs: Infinity });
+    } catch (failure) {
+      this.#isConfigured = false;
+      if (!(failure instanceof Closed)) onError?.(failure);
+    }
   }
 
   async *#deadLetters(given: QueryOptions | undefined, signal: AbortSignal): AsyncGenerator<DeadLetter<Input>, void> {

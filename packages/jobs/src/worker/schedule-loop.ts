@@ -1,4 +1,4 @@
-/** The logic of one instance of a schedule. All instances wait for the next run, and the machine lets one of them start it. */
+/** The logic of one instance of a schedule that has a handler. All instances wait for the next run, and the machine lets one of them start it. */
 import {
   abortWithoutContext,
   pause,
@@ -16,10 +16,8 @@ import { schedules, type ScheduleStatus } from "../machine/schedules.ts";
 
 export interface ScheduleSettings {
   readonly name: string;
-  /** The first time of a rule after this one, in milliseconds since 1970. The rule may be that of another instance. */
-  readonly nextTime: (rule: string, after: number) => number;
-  /** Starts a run, and calls `ended` once. Or the name of a workflow, whose runs the machine starts. */
-  readonly start: ((scheduledAt: number, signal: AbortSignal, ended: () => void) => void) | string;
+  /** Starts a run, and calls `ended` once. */
+  readonly start: (scheduledAt: number, signal: AbortSignal, ended: () => void) => void;
   /** Receives failed calls. The instance continues. */
   readonly onError: (error: unknown) => void;
 }
@@ -60,7 +58,7 @@ export class ScheduleLoop {
           (each) => (each?.stage === "planned" ? undefined : each),
           signal,
         );
-        yield* status.stage === "due" ? this.#compete(status) : this.#plan(status);
+        yield* this.#compete(status);
       } catch (failure) {
         if (failure instanceof Closed || signal.aborted) return;
         this.#settings.onError(failure);
@@ -69,16 +67,8 @@ export class ScheduleLoop {
     }
   }
 
-  #plan({ rule, at }: ScheduleStatus): Routine<void> {
-    const { name, nextTime } = this.#settings;
-    return command(this.#link, schedules, "plan", { name, rule, at, nextAt: nextTime(rule, at) }, this.#closing.signal);
-  }
-
   *#compete({ at }: ScheduleStatus): Routine<void> {
     const { name, start } = this.#settings;
-    if (typeof start === "string") {
-      return yield* command(this.#link, schedules, "startRun", { name, at, workflow: start }, this.#closing.signal);
-    }
     if (!(yield* command(this.#link, schedules, "start", { name, at }, this.#halted.signal))) return;
     // Each run has a signal of its own, so that listeners of its handler do not pile up.
     const stopped = new AbortController();

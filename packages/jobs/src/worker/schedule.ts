@@ -2,6 +2,9 @@
 import { withoutContext, requireKnown, promiseOf } from "@synod/calls/internal";
 import type { CallOptions, Known, ClientOf, Link } from "@synod/calls/internal";
 import { requireText } from "@synod/machines/internal";
+import { jobLimits } from "../limits.ts";
+import { encodeData } from "../machine/job-data.ts";
+import { encodeRule } from "../machine/rules.ts";
 import type { schedules } from "../machine/schedules.ts";
 import { closeDeadlineOf, reporterOf, requireDone, requireFunction, type CloseOptions } from "./handlers.ts";
 import { ScheduleLoop } from "./schedule-loop.ts";
@@ -24,6 +27,8 @@ interface IntervalRule {
 /** `deadlineMs` and `signal` apply to the call that stores the rule. */
 export type ScheduleOptions = (CronRule | IntervalRule) &
   CallOptions & {
+    /** For a workflow: each run gets these fields beside `scheduledAt`. */
+    readonly input?: object | undefined;
     /** Receives errors of the handler with their run, and failed calls. By default they are warnings of the process. */
     readonly onError?: ((error: unknown, run?: ScheduledRun) => unknown) | undefined;
   };
@@ -35,13 +40,13 @@ export interface ScheduledRun {
   readonly signal: AbortSignal;
 }
 
-/** A function, or a workflow whose input is `{ scheduledAt }`. */
+/** A function, or a workflow whose input is `{ ...input, scheduledAt }`. */
 export type ScheduleHandler =
   | ((run: ScheduledRun) => unknown)
-  | { readonly name: string; readonly start: (input: { readonly scheduledAt: Date }) => unknown };
+  | { readonly name: string; readonly start: (input: never) => unknown };
 
 export interface Schedule extends AsyncDisposable {
-  /** This instance starts no more runs, and the others continue. Resolves when its present run has ended. */
+  /** This instance calls the handler no more. Resolves when its present run has ended. The schedule of a workflow goes on. */
   close(options?: CloseOptions): Promise<void>;
   /** Removes the schedule from the cluster, so that no instance starts a run until one calls `schedule` again. */
   remove(options?: CallOptions): Promise<void>;
@@ -51,6 +56,7 @@ const known: Known<ScheduleOptions> = {
   cron: true,
   timeZone: true,
   everyMs: true,
+  input: true,
   onError: true,
   deadlineMs: true,
   signal: true,
@@ -67,11 +73,17 @@ export async function startSchedule(
   requireKnown("schedule", options, known);
   const isWorkflow = typeof Object(handler).start === "function" && typeof handler.name === "string";
   if (!isWorkflow) requireFunction("schedule", handler);
-  const { cron, timeZone, everyMs, onError: given, ...call } = { ...options };
+  const { cron, timeZone, everyMs, input, onError: given, ...call } = { ...options };
   const onError = reporterOf(`the schedule ${name}`, given);
-  // Only programs with a schedule load the cron library.
-  const { encodeRule, nextTime } = await import("./rules.ts");
-  await client.define({ name, rule: encodeRule({ cron, timeZone, everyMs }) }, call);
+  const rule = encodeRule({ cron, timeZone, everyMs });
+  const remove = async (removing?: CallOptions): Promise<void> => void (await client.remove(name, removing));
+  if (typeof handler !== "function") {
+    await client.define({ name, rule, workflow: handler.name, input: encodeInput(input) }, call);
+    const close = async (closing?: CloseOptions): Promise<void> => void closeDeadlineOf(closing);
+    return { close, remove, [Symbol.asyncDispose]: () => close() };
+  }
+  if (input !== undefined) throw new TypeError("schedule: input applies only to a workflow; leave it out");
+  await client.define({ name, rule }, call);
   const perform = async (handle: (run: ScheduledRun) => unknown, run: ScheduledRun): Promise<void> => {
     try {
       requireDone(await handle(run));
@@ -81,18 +93,19 @@ export async function startSchedule(
   };
   const loop = new ScheduleLoop(link, {
     name,
-    nextTime,
-    start:
-      typeof handler !== "function"
-        ? handler.name
-        : (at, signal, ended) =>
-            void withoutContext(() => perform(handler, { scheduledAt: new Date(at), signal })).then(ended),
+    start: (at, signal, ended) =>
+      void withoutContext(() => perform(handler, { scheduledAt: new Date(at), signal })).then(ended),
     onError,
   });
   const close = async (closing?: CloseOptions): Promise<void> => promiseOf(loop.close(closeDeadlineOf(closing)));
-  return {
-    close,
-    remove: async (removing) => void (await client.remove({ name }, removing)),
-    [Symbol.asyncDispose]: () => close(),
-  };
+  return { close, remove, [Symbol.asyncDispose]: () => close() };
+}
+
+/** @throws TypeError, RangeError */
+function encodeInput(input: unknown): string | undefined {
+  if (input === undefined) return undefined;
+  if (Object.prototype.toString.call(input) !== "[object Object]" || "scheduledAt" in Object(input))
+    throw new TypeError("input: expected a plain object without scheduledAt, which each run gets beside its fields");
+  const maxBytes = jobLimits.scheduleInputBytes;
+  return encodeData(input, { maxBytes, refusal: () => new RangeError(`input: expected at most ${maxBytes} bytes`) });
 }

@@ -1,58 +1,73 @@
 /** What the instance of a run is to give its function next, in the order in which it has happened. */
-import { partsOfKey, sizeOfStep, type Arrival, type StoredSignal } from "./history.ts";
+import { sizeOfStep, type Arrival, type News } from "./history.ts";
 import { workflowLimits } from "./limits.ts";
-import type { StoredRun } from "./run-state.ts";
+import { outcomeOf } from "./open-steps.ts";
+import type { Listener, Moment, SignalRow, StoredRun, WorkflowTables } from "./tables.ts";
 
-interface Ordered {
-  readonly order: number;
-  readonly arrival: Arrival;
-}
+const nothing: News = { arrivals: [] };
 
-/** The list ends at the first news of a wait, because that changes which waits listen. The rest follows when these are settled. */
-export function arrivalsOf(run: StoredRun): Arrival[] {
-  const ofWait = firstNewsOfWaits(run);
+/** The arrivals end at the first news of a wait, because that changes which waits listen. The rest follows when these are settled. */
+export function newsOf(tables: WorkflowTables, run: Readonly<StoredRun>, nowMs: number): News {
+  const { token, agenda = 0, signals = 0 } = run;
+  if (agenda + signals === 0) return nothing;
+  const hasSignals = signals > 0;
+  const offer = firstOffer(tables, run);
   const arrivals: Arrival[] = [];
   let sizeBytes = 0;
-  for (const key of run.arrived ?? []) {
-    const { outcome, order = 0 } = run.open?.[key] ?? {};
-    if (ofWait !== undefined && ofWait.order < order) break;
+  let dueInMs: number | undefined;
+  for (const item of agenda === 0 ? [] : tables.agenda.rows([token])) {
+    const { key } = item;
+    if (item.at > nowMs) dueInMs = item.at - nowMs;
+    if (item.at > nowMs || (offer !== undefined && isBefore(offer.signal, item))) break;
+    const step = tables.steps.get([token, key]);
+    const outcome = step && outcomeOf(step);
     arrivals.push({ key, outcome });
     sizeBytes += sizeOfStep(key, outcome?.value);
-    if (sizeBytes >= workflowLimits.pageBytes) return arrivals;
+    if (sizeBytes >= workflowLimits.pageBytes || key.startsWith("signal ")) return { arrivals, hasSignals };
   }
-  return ofWait === undefined ? arrivals : [...arrivals, ofWait.arrival];
+  if (offer !== undefined) {
+    const { name, value, order, checked } = offer.signal;
+    arrivals.push({ key: offer.key, outcome: { value, signal: name }, offer: { name, order, checked } });
+  }
+  return { arrivals, hasSignals, dueInMs };
 }
 
-/** The latest wait gets a signal. Those that began together get them in turn. */
-export function receiverOf({ listening, open }: StoredRun, signalName: string): string | undefined {
-  let latest: { readonly key: string; readonly revision: number } | undefined;
-  for (const key of listening ?? []) {
-    const { names = [partsOfKey(key).name], revision = 0 } = open?.[key] ?? {};
-    if (names.includes(signalName) && revision > (latest?.revision ?? 0)) latest = { key, revision };
+/** By the name of a signal. The latest wait gets it, and those that began together get them in turn. */
+export function receiversOf(
+  tables: WorkflowTables,
+  { token, listeners = 0 }: Readonly<StoredRun>,
+): ReadonlyMap<string, Listener> {
+  const receivers = new Map<string, Listener>();
+  for (const wait of listeners === 0 ? [] : tables.listeners.rows([token])) {
+    for (const name of wait.names) {
+      const { revision = -1, order = 0 } = receivers.get(name) ?? {};
+      if (wait.revision > revision || (wait.revision === revision && wait.order < order)) receivers.set(name, wait);
+    }
   }
-  return latest?.key;
+  return receivers;
 }
 
-function firstNewsOfWaits(run: StoredRun): Ordered | undefined {
-  if (run.listening === undefined) return undefined;
-  let first = firstOffer(run);
-  for (const key of run.listening) {
-    const { outcome: timeout, order = Infinity } = run.open?.[key] ?? {};
-    if (order < (first?.order ?? Infinity)) first = { order, arrival: { key, outcome: timeout } };
+export function firstSignal(
+  tables: WorkflowTables,
+  { token, signals = 0 }: Readonly<StoredRun>,
+  name: string,
+): SignalRow | undefined {
+  return signals === 0 ? undefined : tables.signals.rows([token, name]).next().value;
+}
+
+function firstOffer(
+  tables: WorkflowTables,
+  run: Readonly<StoredRun>,
+): { readonly key: string; readonly signal: SignalRow } | undefined {
+  if ((run.signals ?? 0) === 0) return undefined;
+  let first: { readonly key: string; readonly signal: SignalRow } | undefined;
+  for (const [name, { key }] of receiversOf(tables, run)) {
+    const signal = firstSignal(tables, run, name);
+    if (signal !== undefined && (first === undefined || isBefore(signal, first.signal))) first = { key, signal };
   }
   return first;
 }
 
-function firstOffer(run: StoredRun): Ordered | undefined {
-  const unwanted = new Set<string>();
-  for (const signal of run.signals ?? []) {
-    const key = unwanted.has(signal.name) ? undefined : receiverOf(run, signal.name);
-    if (key !== undefined) return offerOf(key, signal);
-    unwanted.add(signal.name);
-  }
-  return undefined;
-}
-
-function offerOf(key: string, { name, value, order, checked }: StoredSignal): Ordered {
-  return { order, arrival: { key, outcome: { value, signal: name }, offer: { order, checked } } };
+function isBefore(one: Moment, other: Moment): boolean {
+  return one.at < other.at || (one.at === other.at && one.order < other.order);
 }

@@ -1,14 +1,18 @@
 /** What executors must know about the machine of workflows, and the list of all built-in machines. */
-import { boundedFigures, builtInQueues, builtInSchedules, type QueueFigures } from "@synod/jobs/internal";
-import type { BuiltInMachine } from "@synod/machines/internal";
-import { encodeSignal, encodeValue } from "./limits.ts";
-import type { WorkflowSummary } from "./reads.ts";
-import { runQueueOf, type Workflows } from "./run-state.ts";
+import { boundedFigures, builtInQueues, builtInSchedules } from "@synod/jobs/internal";
+import type { QueueFigures, ScheduledWorkflows } from "@synod/jobs/internal";
+import { requireText, type BuiltInMachine } from "@synod/machines/internal";
+import { encodeSignal, encodeValue, workflowLimits } from "./limits.ts";
+import { workflowSummaryOf, type WorkflowSummary } from "./reads.ts";
+import type { WorkflowTables } from "./tables.ts";
 import { workflows } from "./workflows.ts";
 
 export interface BuiltInFigures extends QueueFigures {
   readonly workflows: readonly WorkflowSummary[];
 }
+
+/** A workflow whose next run has waited this long for an instance is in trouble. */
+const slowMs = 60_000;
 
 const builtInWorkflows: BuiltInMachine<BuiltInFigures> = {
   definition: workflows,
@@ -17,40 +21,44 @@ const builtInWorkflows: BuiltInMachine<BuiltInFigures> = {
       start(value, { id = newId(), ...unknown } = {}) {
         for (const name in unknown) throw new TypeError(`start: there is no option ${name}; expected id`);
         const input = encodeValue("the input of a run", value);
-        return { id, isDuplicate: !call(workflows, "startRun", { workflow, id, input }) };
+        return { id, isDuplicate: call(workflows, "startRun", { workflow, id, input }) === false };
       },
       signal: (id, name, value) => call(workflows, "signal", { workflow, id, name, value: encodeSignal(name, value) }),
     }),
   }),
-  shares: new Map([
-    ["startRun", 1],
-    ["signal", 1],
-    // Runs under way get more than new ones, so that they can still reach their ends.
-    ["advance", 1.1],
-  ]),
+  newWork: new Set(["startRun"]),
   figures,
+};
+
+const scheduled: ScheduledWorkflows = {
+  require: (workflow) => requireText("workflow", workflow, workflowLimits.nameLength),
+  isUnserved(workflow, id, { tablesOf }) {
+    const { runs, lines } = tablesOf(workflows);
+    const run = runs.get([workflow, id]);
+    return run?.stage === "waiting" && run.revision === 0 && lines.get(workflow)?.active === 0;
+  },
 };
 
 /** The machines that every node has. */
 export const builtInMachines: readonly BuiltInMachine<BuiltInFigures>[] = [
-  builtInQueues([
-    {
-      prefix: runQueueOf(""),
-      machine: workflows.name,
-      command: "deadLetter" satisfies keyof typeof workflows.commands,
-    },
-  ]),
-  builtInSchedules,
+  builtInQueues,
+  builtInSchedules(scheduled),
   builtInWorkflows,
 ];
 
-function figures(state: Workflows | undefined): Pick<BuiltInFigures, "workflows"> {
-  const all = Array.from(state?.values() ?? [], ({ name, counts }) => ({ name, counts }));
-  return { workflows: boundedFigures(all, ({ counts }) => counts.paused > 0 || counts.failed > 0, addWorkflows) };
+function figures(tables: WorkflowTables | undefined, nowMs: number): Pick<BuiltInFigures, "workflows"> {
+  const all =
+    tables === undefined ? [] : Array.from(tables.workflows.rows(), (each) => workflowSummaryOf(tables, each, nowMs));
+  return { workflows: boundedFigures(all, isInTrouble, addWorkflows) };
+}
+
+function isInTrouble({ counts, oldestWaitingMs = 0 }: WorkflowSummary): boolean {
+  return counts.paused > 0 || counts.failed > 0 || oldestWaitingMs >= slowMs;
 }
 
 function addWorkflows(one: WorkflowSummary, other: WorkflowSummary): WorkflowSummary {
   const counts = { ...one.counts };
   for (const state of Object.keys(counts) as (keyof typeof counts)[]) counts[state] += other.counts[state];
-  return { name: "", counts };
+  const { oldestWaitingMs } = (one.oldestWaitingMs ?? -1) > (other.oldestWaitingMs ?? -1) ? one : other;
+  return { name: "", counts, ready: one.ready + other.ready, active: one.active + other.active, oldestWaitingMs };
 }

@@ -2,35 +2,33 @@
  * Cancels a run and its children. From then on, the machine refuses each report of an instance that does not know of it. So the
  * function gets RunCancelled, even if its last step has just ended.
  */
-import { queues } from "@synod/jobs/internal";
 import { RunCancelled } from "@synod/machines/internal";
 import { failureOf } from "./failure.ts";
-import { partsOfKey, type RunName, type StepOutcome } from "./history.ts";
-import { runQueueOf, RunLifecycle, type StoredRun, type WorkflowContext, type Workflows } from "./run-state.ts";
+import type { RunName, StepOutcome } from "./history.ts";
+import type { RunLifecycle } from "./lifecycle.ts";
+import type { Runs } from "./runs.ts";
 
 export interface CancelRequest extends RunName {
   /** Ends it at once, without its clean-up. */
   readonly force?: boolean | undefined;
+  /** That of a child, whose id another run may have by now. */
+  readonly token?: string | undefined;
 }
 
 /** Returns false if there is no such run, if it has ended, or if it is cleaning up and the cancel is not forced. */
-export function cancel(all: Workflows, { force, ...name }: CancelRequest, context: WorkflowContext): boolean {
-  const lifecycle = RunLifecycle.of(all, name, context);
+export function cancel(runs: Runs, { force, token, ...name }: CancelRequest): boolean {
+  const lifecycle = runs.open(name);
   if (lifecycle === undefined || lifecycle.run.outcome !== undefined) return false;
   const { run } = lifecycle;
-  if (run.cancel !== undefined && force !== true) return false;
-  const children = [...(run.cancel?.children ?? []), ...childrenOf(run)];
-  for (const child of children) context.after(0).cancel({ ...child, force });
-  const hasSteps = run.history.length + run.openCount > 0;
-  if (hasSteps && force !== true) {
-    run.cancel = { children };
-    if (run.job === "") lifecycle.resume();
-    else lifecycle.alert();
-    return true;
-  }
-  const job = { queue: runQueueOf(name.workflow), id: run.job };
-  if (job.id !== "" && !context.machine(queues).remove(job)) lifecycle.alert();
-  lifecycle.end("cancelled", cancelledOutcome(name));
+  if ((token ?? run.token) !== run.token || (run.isCancelling === true && force !== true)) return false;
+  cancelChildren(lifecycle, force);
+  if (run.hold !== 0) lifecycle.alert();
+  // Its first steps begin before its first report.
+  const mayHaveSteps = run.entries > 1 || (run.steps ?? 0) > 0 || run.revision === 1;
+  if (mayHaveSteps && force !== true) {
+    run.isCancelling = true;
+    lifecycle.resume();
+  } else lifecycle.end("cancelled", cancelledOutcome(name));
   return true;
 }
 
@@ -42,9 +40,9 @@ export function cancelledError({ workflow, id }: RunName): RunCancelled {
   return new RunCancelled(`the run ${id} of the workflow ${workflow} was cancelled`);
 }
 
-/** Those that it has started, and that have not ended. */
-function childrenOf({ open }: StoredRun): RunName[] {
-  return Object.entries(open ?? {}).flatMap(([key, { child, outcome }]) =>
-    child !== undefined && outcome === undefined ? { workflow: partsOfKey(key).name, id: child } : [],
-  );
+/** Each gets a command of its own, because it may have thousands of children itself. */
+function cancelChildren({ run, tables, context }: RunLifecycle, force: boolean | undefined): void {
+  if ((run.children ?? 0) === 0) return;
+  for (const { workflow, id, relative: token } of tables.children.rows([run.token]))
+    context.after(0).cancel({ workflow, id, token, force });
 }

@@ -49,20 +49,26 @@ export interface StoredSignal {
 /** Times are in milliseconds since 1970. */
 export interface OpenStep {
   readonly key: string;
+  /** Grows with each step that the run opens. */
+  readonly number: number;
   readonly startedAt: number;
   /** The number of failed attempts, and why the last one has failed. */
   failures?: number | undefined;
   lastError?: string | undefined;
   /** When its sleep, timeout or backoff ends. */
   until?: number | undefined;
+  /** Whether its outcome has arrived. */
+  readonly isOver?: boolean | undefined;
   /** Whether it is a wait that may take a signal now. */
   readonly isListening?: boolean | undefined;
   /** Whether it is a child to retry whose id is not stored. The function must ask for it again. */
   lacksId?: boolean | undefined;
 }
 
-export interface HistoryEntry extends StepOutcome, Omit<OpenStep, "until" | "isListening" | "lacksId"> {
+export interface HistoryEntry extends StepOutcome, Pick<OpenStep, "key" | "startedAt" | "failures" | "lastError"> {
   readonly endedAt: number;
+  /** Only for the input, until an instance has checked it. */
+  readonly checked?: Checked | undefined;
 }
 
 /** News of an open step. Without an outcome, its backoff has ended. */
@@ -70,7 +76,15 @@ export interface Arrival {
   readonly key: string;
   readonly outcome: StepOutcome | undefined;
   /** Set if the outcome is a signal. That is only offered, and stays stored until the instance takes it. */
-  readonly offer?: Pick<StoredSignal, "order" | "checked"> | undefined;
+  readonly offer?: Omit<StoredSignal, "value"> | undefined;
+}
+
+export interface News {
+  readonly arrivals: readonly Arrival[];
+  /** Whether the run has signals that it has not taken. */
+  readonly hasSignals?: boolean | undefined;
+  /** When the next sleep, timeout or backoff ends. No alert says so, and the instance asks again then. */
+  readonly dueInMs?: number | undefined;
 }
 
 export type Ask =
@@ -98,7 +112,7 @@ export type StepEvent = { readonly key: string } & (
   /** A wait is awaited; or it has lost a race. */
   | { readonly type: "listen" | "ignore" }
   /** A wait takes the signal that was offered. */
-  | { readonly type: "take"; readonly order: number }
+  | { readonly type: "take"; readonly name: string; readonly order: number }
   /** What a schema has made of the signal with this key, or of the input. */
   | { readonly type: "output"; readonly value: string }
 );
@@ -123,10 +137,8 @@ export type Ending =
   | { readonly type: "end"; readonly outcome: StepOutcome; readonly failedSteps?: readonly FailedStep[] | undefined };
 
 export interface RunReport extends RunName {
-  /** The instance's job, and its hold on that. */
-  readonly job: string;
   readonly hold: number;
-  /** The number of reports that the instance knows to be stored. */
+  /** That of the run, as far as the instance knows. */
   readonly revision: number;
   readonly events: readonly StepEvent[];
   readonly ending: Ending | undefined;
@@ -134,21 +146,18 @@ export interface RunReport extends RunName {
   readonly code: string;
   /** Whether the instance knows that the run is being cancelled. */
   readonly isCancelling?: boolean | undefined;
-  /** With a pause or a failure: attempts are under way, so the instance keeps the job until it leaves. */
+  /** With a pause or a failure: attempts are under way, so the instance keeps the run until it leaves. */
   readonly staysOn?: boolean | undefined;
   /** The report follows such a one, and has only the outcomes of these attempts. */
   readonly isLate?: boolean | undefined;
 }
 
-export interface Receipt {
+export interface Receipt extends News {
   /**
-   * `waiting`: the report is stored, and the job is done until the run has news. `over`: the job is done for another reason. `lost`: the hold
-   * has ended. `stale`: the instance must load the run. `cancelled`: it must first abort its attempts. The last three store nothing.
+   * `waiting`: the instance is done until the run has news. `completed`: the run has the reported result. `over`: the instance is done for another
+   * reason. `lost`: the hold has ended. `stale`: the instance must load the run. `cancelled`: it must first abort its attempts. The last three store nothing.
    */
-  readonly status: "held" | "waiting" | "over" | "lost" | "stale" | "cancelled";
-  readonly arrivals: readonly Arrival[];
-  /** Whether the run has signals that it has not taken. */
-  readonly hasSignals?: boolean | undefined;
+  readonly status: "held" | "waiting" | "completed" | "over" | "lost" | "stale" | "cancelled";
 }
 
 /** @param count how often the run has used this kind and name, from 1 */
@@ -167,16 +176,50 @@ export function startKeyOf(childKey: string): string {
   return stepKeyOf("start", name, count);
 }
 
-/** An entry never changes, and as a string it takes a third of the memory. JSON has no line break, so the value can follow one. */
-export function encodeEntry({ key, startedAt, endedAt, value, ...rare }: HistoryEntry): string {
-  const isUsual = Object.values(rare).every((each) => each === undefined);
-  return `${JSON.stringify([key, startedAt, endedAt - startedAt, isUsual ? undefined : rare])}\n${value}`;
+/** The first entry of a history. @param checkedBy the code of the sender, if that goes on with the run itself */
+export function inputEntry(input: string, checked: Checked | undefined, checkedBy: string | undefined): HistoryEntry {
+  const entry = { key: inputKey, startedAt: 0, endedAt: 0, value: input };
+  if (checked === undefined) return entry;
+  if (checkedBy === undefined) return { ...entry, checked };
+  return checked.output === undefined
+    ? { ...entry, checkedBy }
+    : { ...entry, value: checked.output, sent: input, checkedBy };
 }
 
-export function decodeEntry(entry: string): HistoryEntry {
-  const end = entry.indexOf("\n");
-  const [key, startedAt, durationMs, rare] = JSON.parse(entry.slice(0, end));
-  return { key, startedAt, endedAt: startedAt + durationMs, value: entry.slice(end + 1), ...rare };
+/**
+ * A line of JSON, and then the entry's values, whose lengths that line has. In JSON, their bytes could take six times the room.
+ *
+ *     [key, start, duration, length of the value, rare fields?] "\n" value sent? output of the sender's schema?
+ */
+export function encodeEntry(entry: HistoryEntry): string {
+  const { key, startedAt, endedAt, value, error, signal, checkedBy, sent, checked, failures, lastError } = entry;
+  const head: unknown[] = [key, startedAt, endedAt - startedAt, value.length];
+  if ((error ?? signal ?? checkedBy ?? checked ?? failures) === undefined) return `${JSON.stringify(head)}\n${value}`;
+  const { schema, output } = checked ?? {};
+  head.push({ error, signal, checkedBy, failures, lastError, schema, sent: sent?.length, output: output?.length });
+  return `${JSON.stringify(head)}\n${value}${sent ?? ""}${output ?? ""}`;
+}
+
+export function decodeEntries(text: string): HistoryEntry[] {
+  const entries: HistoryEntry[] = [];
+  let at = 0;
+  const take = (length: number): string => text.slice(at, (at += length));
+  while (at < text.length) {
+    const [key, startedAt, durationMs, length, rare] = JSON.parse(take(text.indexOf("\n", at) + 1 - at));
+    const entry = { key, startedAt, endedAt: startedAt + durationMs, value: take(length) };
+    if (rare === undefined) {
+      entries.push(entry);
+      continue;
+    }
+    const { schema, sent, output, ...fields } = rare;
+    entries.push({
+      ...entry,
+      ...fields,
+      sent: sent && take(sent),
+      checked: schema && { schema, output: output && take(output) },
+    });
+  }
+  return entries;
 }
 
 /** About the bytes that a step takes in a report or an answer. */

@@ -1,5 +1,6 @@
 /** The limits of workflows, and the form in which their values are stored. */
 import { encodeData } from "@synod/jobs/internal";
+import type { StoredRun } from "./tables.ts";
 
 export const workflowLimits = {
   /** Characters of the name of a workflow. */
@@ -24,6 +25,17 @@ export const workflowLimits = {
 } as const;
 
 export const defaultKeepMs = 86_400_000;
+
+/** The limit that a run has passed, if any. Its input is no step. */
+export function exceededLimitOf({
+  entries,
+  steps = 0,
+  starts = 0,
+  sizeBytes,
+}: Readonly<StoredRun>): string | undefined {
+  if (entries - 1 + steps - starts > workflowLimits.steps) return `${workflowLimits.steps} steps`;
+  return sizeBytes > workflowLimits.runBytes ? `${workflowLimits.runBytes} bytes of results` : undefined;
+}
 
 /** @throws TypeError if it is not plain data; RangeError if it is too large */
 export function encodeValue(what: string, value: unknown): string {

@@ -1,33 +1,42 @@
 /** Stores the signals of a run. Each stays until the instance reports that a wait has taken it. */
 import { requireText, notFound } from "@synod/machines/internal";
-import { receiverOf } from "./arrivals.ts";
+import { firstSignal, receiversOf } from "./arrivals.ts";
 import type { RunName, StoredSignal } from "./history.ts";
 import { workflowLimits } from "./limits.ts";
-import { RunLifecycle, requireChecked, type WorkflowContext, type Workflows } from "./run-state.ts";
+import { nextOrder } from "./open-steps.ts";
+import { requireChecked, type Runs } from "./runs.ts";
 
 export type SentSignal = RunName & Omit<StoredSignal, "order">;
 
 /** Returns false if the run is completed or cancelled. A failed one keeps it for its retry. */
-export function signal(all: Workflows, sent: SentSignal, context: WorkflowContext): boolean {
+export function signal(runs: Runs, sent: SentSignal): boolean {
   const { name, value, checked } = sent;
   requireText("signal", name);
   requireText("value", value, workflowLimits.valueBytes);
-  const lifecycle = RunLifecycle.of(all, sent, context);
+  const lifecycle = runs.open(sent);
   if (lifecycle === undefined) throw notFound(sent.workflow, sent.id);
-  const { run } = lifecycle;
+  const { run, tables, context } = lifecycle;
   if (run.state === "completed" || run.state === "cancelled") return false;
-  const stored = { name, value, checked: checked && requireChecked(checked), order: lifecycle.nextOrder() };
-  const key = receiverOf(run, name);
-  // The signal that a run waits for must get in, or the run could never take the others.
-  const isAwaited = key !== undefined && run.signals?.some((each) => each.name === name) !== true;
+  const { token, signals = 0 } = run;
+  const stored = {
+    token,
+    name,
+    value,
+    at: context.now,
+    order: nextOrder(run),
+    ...(checked && { checked: requireChecked(checked) }),
+  };
+  const isAwaited = receiversOf(tables, run).has(name);
   run.sizeBytes += sizeOfSignal(stored);
-  const isFull = (run.signals?.length ?? 0) >= workflowLimits.signals || run.sizeBytes > workflowLimits.runBytes;
-  if (isFull && !isAwaited) {
+  const isFull = signals >= workflowLimits.signals || run.sizeBytes > workflowLimits.runBytes;
+  // The signal that a run waits for must get in, or the run could never take the others.
+  if (isFull && !(isAwaited && firstSignal(tables, run, name) === undefined)) {
     const limits = `${workflowLimits.signals} signals that it has not taken, and ${workflowLimits.runBytes} bytes`;
     throw new RangeError(`the run ${run.id} is full: it may have ${limits}; send the signal when it has taken others`);
   }
-  (run.signals ??= []).push(stored);
-  if (key !== undefined) lifecycle.wake();
+  tables.signals.put(stored);
+  run.signals = signals + 1;
+  if (isAwaited) lifecycle.wake();
   return true;
 }
 

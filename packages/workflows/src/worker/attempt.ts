@@ -35,11 +35,13 @@ export interface AttemptPlace {
   readonly attempt: number;
   readonly errors: ErrorClasses | undefined;
   readonly time: Time;
-  /** False if the lease has run out unnoticed, as when another step has blocked the process. It aborts the attempt then. */
+  /** False if the lease has run out unnoticed, as when another step has blocked the process. */
   readonly mayStart: () => boolean;
 }
 
+/** `step` says that it has not begun, and must be asked for again. */
 export type AttemptEnd =
+  | { readonly type: "step"; readonly key: string }
   | Extract<StepEvent, { readonly type: "backoff" }>
   | { readonly type: "settle"; readonly key: string; readonly outcome: StepOutcome };
 
@@ -89,8 +91,12 @@ export function beginAttempt(
       return aborted.signal;
     },
   };
+  const begin = (): unknown => {
+    if (isOver || isInterrupted) return end();
+    return mayStart() ? perform(given) : end({ type: "step", key });
+  };
   // The caller is in the middle of an answer of its session, which the step may use, too.
-  void inContext(context, () => (isOver || isInterrupted || !mayStart() ? end() : perform(given)))
+  void inContext(context, begin)
     .then(succeed, fail)
     .then(() => returned.end());
   const abort = (reason: unknown): void => {

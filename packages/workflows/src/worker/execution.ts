@@ -1,29 +1,37 @@
 /**
  * One stay of a run on an instance: it replays the function, performs steps, and reports to the machine until the run ends or only
  * waits. It has at most one report under way. A step begins when the report that asks for it is stored, and with it all outcomes
- * that it may depend on.
+ * that it may depend on. The first steps of a run depend on none, and begin at once.
  */
-import { pause, run, Wait, Cancelled, Closed, CommandRefused, command, pauseMs, rethrow } from "@synod/calls/internal";
+import {
+  answerTo,
+  pause,
+  run,
+  Wait,
+  Cancelled,
+  Closed,
+  CommandRefused,
+  command,
+  pauseMs,
+  rethrow,
+} from "@synod/calls/internal";
 import type { Routine, Link } from "@synod/calls/internal";
-import { decodeData, type TakenJob } from "@synod/jobs/internal";
+import { decodeData } from "@synod/jobs/internal";
 import { CallAborted } from "@synod/machines/internal";
 import { messageOf } from "@synod/replica/internal";
 import { cancelledError } from "../machine/cancel.ts";
-import { decodeEntry, inputKey } from "../machine/history.ts";
-import type { Ending, Receipt, RunReport, StepEvent } from "../machine/history.ts";
-import type { RunPage } from "../machine/reads.ts";
-import { makesRoom } from "../machine/reports.ts";
+import { inputKey } from "../machine/history.ts";
+import type { Ending, News, Receipt, RunReport, StepEvent } from "../machine/history.ts";
 import { workflows } from "../machine/workflows.ts";
 import { beginAttempt, type Attempt, type AttemptEnd } from "./attempt.ts";
 import type { History } from "./clean-up.ts";
 import { firstPageOf } from "./event-page.ts";
 import { giveCancel, type Finished } from "./give-cancel.ts";
+import type { LoadedRun } from "./load.ts";
 import type { StoredSteps, Replay } from "./replay.ts";
 import { performRun } from "./run.ts";
 import type { Definition } from "./types.ts";
 import { outputFor, type Sent } from "./values.ts";
-
-export type LoadedRun = Omit<RunPage, "state" | "startedAt" | "endedAt" | "job" | "next">;
 
 /** `overshot`: an outcome that came with the cancel has ended a cancelled function, so that it could not get its cancel. */
 export type ExecutionEnd = Exclude<Receipt["status"], "held" | "cancelled"> | "overshot";
@@ -37,13 +45,15 @@ export interface Instance {
   readonly newReplay: () => Replay;
 }
 
-/** The job of a run, while this instance has it. */
-export interface HeldJob extends TakenJob {
+/** This instance's hold on a run. */
+export interface Hold {
+  readonly hold: number;
   readonly lost: AbortSignal;
   readonly mayStart: () => boolean;
 }
 
-const never = new AbortController().signal;
+/** The longest delay of Node's timers. */
+const maxDelayMs = 2 ** 31 - 1;
 /** A clean-up waits this long for aborted attempts, so that it does not overtake what it is to undo. */
 const defaultAbortMs = 5000;
 /** After a pause or a failure, attempts without a timeout are aborted after this time. They may wait for nothing else. */
@@ -53,14 +63,17 @@ export class Execution {
   /** After a cancel has ended it: the results for the next execution. */
   finished: readonly Finished[] = [];
   readonly #instance: Instance;
-  readonly #job: HeldJob;
+  readonly #hold: Hold;
   readonly #run: LoadedRun & { readonly finished: readonly Finished[] };
   readonly #replay: Replay;
   #revision: number;
   /** The outcomes of attempts that the function has not got yet. */
   readonly #ended: Finished[] = [];
   /** The news of the last answer. The machine repeats what the function does not take of it. */
-  #news: Pick<Receipt, "arrivals" | "hasSignals"> = { arrivals: [] };
+  #news: News = { arrivals: [] };
+  #stopDueTimer: (() => void) | undefined;
+  /** The events of the first steps, which have begun before their report. */
+  #begun: readonly StepEvent[] = [];
   readonly #attempts = new Map<string, Attempt>();
   /** The run is paused or has failed, and the instance stays only for the attempts under way. */
   #isLate = false;
@@ -71,12 +84,12 @@ export class Execution {
   /** @param loaded its history begins at the position of the replay */
   constructor(
     instance: Instance,
-    job: HeldJob,
+    hold: Hold,
     loaded: LoadedRun & { readonly finished: readonly Finished[] },
     replay: Replay,
   ) {
     this.#instance = instance;
-    this.#job = job;
+    this.#hold = hold;
     this.#run = loaded;
     this.#revision = loaded.revision;
     this.#replay = replay;
@@ -93,7 +106,7 @@ export class Execution {
   }
 
   *perform(): Routine<ExecutionEnd> {
-    const { lost } = this.#job;
+    const { lost } = this.#hold;
     const stop = (): void => {
       this.#abortAttempts(lost.reason);
       this.#changed.end();
@@ -101,9 +114,10 @@ export class Execution {
     lost.addEventListener("abort", stop);
     this.#replay.onInterrupt = () => this.#changed.end();
     try {
-      // A failed run has a job only because another instance has stayed on for its attempts.
+      // A failed run is held only because this instance has stayed on for its attempts.
       if (this.#run.outcome !== undefined) this.#isLate = true;
       else if (!(yield* this.#begin())) return "overshot";
+      yield* this.#beginFirstSteps();
       for (;;) {
         const status = yield* this.#goOn();
         if (status === "cancelled") return yield* this.#abortForCancel();
@@ -113,6 +127,7 @@ export class Execution {
       lost.removeEventListener("abort", stop);
       this.#replay.onInterrupt = undefined;
       this.#stopLateTimer?.();
+      this.#stopDueTimer?.();
       if (this.hasAttempts) this.#abortAttempts(notAwaited());
     }
   }
@@ -120,15 +135,38 @@ export class Execution {
   /** Returns false if it has overshot a cancel. */
   *#begin(): Routine<boolean> {
     const replay = this.#replay;
-    const { history, open, arrivals, signals, isCancelling, finished } = this.#run;
-    const stored = { history: history.map(decodeEntry), open };
-    yield* replay.position === 0 ? this.#start(replay, stored) : replay.catchUp(stored);
+    const { history, open, news = this.#news, isCancelling, finished } = this.#run;
+    const stored = { history, open };
+    yield* replay.revision === 0 ? this.#start(replay, stored) : replay.catchUp(stored);
     if (!isCancelling || replay.isCancelled || replay.ending !== undefined) {
-      this.#news = { arrivals, hasSignals: signals.length > 0 };
+      this.#hear(news);
       return true;
     }
-    const cancelled = { history: stored.history, arrivals, finished };
+    const cancelled = { history, arrivals: news.arrivals, finished };
     return yield* giveCancel(replay, cancelled, (entries) => this.#trial(entries));
+  }
+
+  /** A step that ends at once then needs no report of its own. */
+  *#beginFirstSteps(): Routine<void> {
+    const replay = this.#replay;
+    const { link, closing } = this.#instance;
+    const { events } = replay;
+    const isFirst = this.#revision === 1 && !this.#run.isCancelling && replay.ending === undefined && !closing.aborted;
+    if (!isFirst || events.length === 0 || firstPageOf(events).length < events.length) return;
+    if (!events.every(({ type }) => type === "step")) return;
+    replay.events = [];
+    for (const { key } of events) this.#attempt(key);
+    yield* answerTo<void>((resolve) => link.soon(resolve));
+    this.#begun = events.filter(({ key }) => this.#attempts.has(key));
+    replay.events.unshift(...this.#begun);
+  }
+
+  #hear(news: News): void {
+    this.#news = news;
+    this.#stopDueTimer?.();
+    this.#stopDueTimer = undefined;
+    if (news.dueInMs === undefined) return;
+    this.#stopDueTimer = this.#instance.link.time.every(Math.min(news.dueInMs, maxDelayMs), () => this.alert());
   }
 
   *#trial(history: History): Routine<Replay> {
@@ -149,9 +187,10 @@ export class Execution {
   /** Undefined if the schema refuses it. */
   *#input(replay: Replay): Routine<string | undefined> {
     const { input: schema } = this.#instance.definition;
-    const { id, input, checked, checkedBy, output } = this.#run;
+    const { id, input } = this.#run;
+    const { value: output = "", sent: value = output, checked, checkedBy } = input ?? {};
     const check = (sent: Sent): Promise<string> | undefined => schema && outputFor(schema, sent, `the run ${id}`);
-    const accepted = yield* replay.accept({ value: input, checked, checkedBy, output }, check);
+    const accepted = yield* replay.accept({ value, checked, checkedBy, output }, check);
     if (accepted?.isNew === true) replay.events.push({ type: "output", key: inputKey, value: accepted.value });
     return accepted?.value;
   }
@@ -159,7 +198,7 @@ export class Execution {
   *#goOn(): Routine<Receipt["status"]> {
     const replay = this.#replay;
     yield* this.#giveOutcomes();
-    if (this.#job.lost.aborted) return "lost";
+    if (this.#hold.lost.aborted) return "lost";
     replay.updateListening();
     if (!this.#isLate) replay.pauseIfStuck();
     const events = firstPageOf(replay.events);
@@ -199,10 +238,11 @@ export class Execution {
 
   *#report(events: readonly StepEvent[], ending: Ending | undefined): Routine<Receipt["status"]> {
     const { link, definition } = this.#instance;
-    const { id: job, hold, lost } = this.#job;
-    const place = { workflow: definition.name, id: this.#run.id, job, revision: this.#revision };
+    const { hold, lost } = this.#hold;
     const report: RunReport = {
-      ...place,
+      workflow: definition.name,
+      id: this.#run.id,
+      revision: this.#revision,
       hold,
       events,
       ending,
@@ -211,39 +251,34 @@ export class Execution {
       ...(ending !== undefined && this.hasAttempts && { staysOn: true }),
       ...(this.#isLate && { isLate: true }),
     };
-    // The instance must learn that a call was aborted, even if it has lost the run by then.
-    const signal = events.some(({ type }) => type === "call") ? never : lost;
     let receipt: Receipt;
     this.#isAlerted = false;
     try {
-      receipt = yield* command(link, workflows, makesRoom(report) ? "finish" : "advance", report, signal);
+      receipt = yield* command(link, workflows, "advance", report, lost);
     } catch (failure) {
-      if (failure instanceof CallAborted && lost.aborted) {
-        yield* command(link, workflows, "pauseAborted", { ...place, error: failure.message }, never);
-        this.#tell({ type: "pause", error: failure.message });
-      }
       return yield* this.#recover(failure);
     }
     const { status } = receipt;
     if (status === "over" || status === "held") this.#tell(ending);
-    if (status === "held" || status === "waiting") this.#replay.confirm(events);
-    if (status !== "held") return status;
+    if (status !== "held" && status !== "waiting") return status;
     this.#revision += 1;
-    this.#news = receipt;
+    this.#replay.confirm(events, this.#revision);
+    if (status !== "held") return status;
+    this.#hear(receipt);
     if (report.staysOn === true) this.#stayOn();
-    for (const { type, key } of events) if (type === "step") this.#attempt(key);
+    for (const event of events) if (event.type === "step" && !this.#begun.includes(event)) this.#attempt(event.key);
     return "held";
   }
 
   /** The report is sent again. If it was stored after all, its revision is stale then. */
   *#recover(failure: unknown): Routine<Receipt["status"]> {
     const { link, definition } = this.#instance;
-    if (this.#job.lost.aborted || failure instanceof Closed) return "lost";
+    if (this.#hold.lost.aborted || failure instanceof Closed) return "lost";
     this.#isAlerted = true;
     if (isLasting(failure) && this.#replay.ending?.type !== "pause") this.#replay.pause(messageOf(failure));
     else {
       definition.onError(failure, { id: this.#run.id });
-      yield* pause(link, pauseMs, this.#job.lost);
+      yield* pause(link, pauseMs, this.#hold.lost);
     }
     return "held";
   }
@@ -251,7 +286,7 @@ export class Execution {
   #attempt(key: string): void {
     const { link, definition, closing } = this.#instance;
     const pending = this.#replay.pending.get(key);
-    if (pending?.code === undefined || this.#replay.ending !== undefined || this.#job.lost.aborted) return;
+    if (pending?.code === undefined || this.#replay.ending !== undefined || this.#hold.lost.aborted) return;
     if (closing.aborted && !(pending.code.isLate && this.hasAttempts)) return;
     const place = {
       workflow: definition.name,
@@ -260,11 +295,12 @@ export class Execution {
       attempt: pending.failures + 1,
       errors: definition.errors,
       time: link.time,
-      mayStart: this.#job.mayStart,
+      mayStart: this.#hold.mayStart,
     };
     const ended = (event: AttemptEnd): void => {
       this.#attempts.delete(key);
       if (event.type === "settle") this.#ended.push(event);
+      else if (event.type === "step") this.#replay.events.push(event);
       else {
         pending.failures = place.attempt;
         pending.isWaiting = true;
@@ -297,7 +333,7 @@ export class Execution {
     if (attempts.length > 0 && abortMs > 0) {
       const returned = new AbortController();
       run(allReturned(attempts), () => returned.abort(), rethrow);
-      yield* pause(link, abortMs, AbortSignal.any([returned.signal, this.#job.lost]));
+      yield* pause(link, abortMs, AbortSignal.any([returned.signal, this.#hold.lost]));
     }
     const unstored = this.#replay.events.flatMap((event) =>
       event.type === "settle" && event.outcome !== undefined ? { key: event.key, outcome: event.outcome } : [],

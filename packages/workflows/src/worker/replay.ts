@@ -53,6 +53,8 @@ export class Replay {
   mistake: { readonly error: unknown } | undefined;
   /** The number of entries of the history that the function has got, or has caused. */
   position = 0;
+  /** That of the run after the last report of this function. */
+  revision = 0;
   /** Called when the function has done something outside its turn. */
   onInterrupt: (() => void) | undefined;
   readonly #host: ReplayHost;
@@ -158,7 +160,7 @@ export class Replay {
       pending.isWaiting = false;
       this.events.push({ type: "step", key });
     } else if (offer === undefined) yield* this.#give(key, outcome, { type: "settle", key });
-    else yield* this.#give(key, outcome, { type: "take", key, order: offer.order }, offer.checked);
+    else yield* this.#give(key, outcome, { type: "take", key, name: offer.name, order: offer.order }, offer.checked);
   }
 
   /** Throws RunCancelled wherever the function waits, except at the spared steps. */
@@ -186,7 +188,8 @@ export class Replay {
   }
 
   /** Takes the events that the machine has stored out of `events`. */
-  confirm(stored: readonly StepEvent[]): void {
+  confirm(stored: readonly StepEvent[], revision: number): void {
+    this.revision = revision;
     const all = new Set(stored);
     this.events = this.events.filter((event) => !all.has(event));
     for (const { type } of stored) if (entries.has(type)) this.position += 1;

@@ -1,34 +1,46 @@
-/** The part of an instance that works on the runs of one workflow. It takes their jobs as any worker does. */
+/** The part of an instance that works on the runs of one workflow. It takes them as any worker takes its tasks. */
 import { pause, run, type Routine, Closed, command, pauseMs, rethrow, until, type Link } from "@synod/calls/internal";
-import { decodeData, type TakenJob } from "@synod/jobs/internal";
-import { WorkerLoop } from "@synod/jobs/internal/worker";
-import type { AnswerOf } from "@synod/machines/internal";
+import { hasNotRun, WorkerLoop } from "@synod/jobs/internal/worker";
+import { QuotaExceeded, type AnswerOf } from "@synod/machines/internal";
 import { cancelledError } from "../machine/cancel.ts";
 import type { Lineage } from "../machine/deploys.ts";
-import type { RunPage } from "../machine/reads.ts";
-import { runQueueOf, type RunJob } from "../machine/run-state.ts";
-import { workflows } from "../machine/workflows.ts";
-import { Execution, type ExecutionEnd, type HeldJob, type Instance, type LoadedRun } from "./execution.ts";
+import { encodeEntry, inputEntry, type StepOutcome } from "../machine/history.ts";
+import type { RunPage, RunPosition, TakenRun } from "../machine/reads.ts";
+import type { NewRun } from "../machine/runs.ts";
+import { workflows, type Started, type StartRequest } from "../machine/workflows.ts";
+import { Execution, type ExecutionEnd, type Hold, type Instance } from "./execution.ts";
 import type { Finished } from "./give-cancel.ts";
-import { loadRun } from "./load.ts";
+import { loadRun, type LoadedRun } from "./load.ts";
 import { Replay } from "./replay.ts";
 import type { Definition } from "./types.ts";
 import { WaitingReplays } from "./waiting-replays.ts";
 
 /** Other instances take over this long after the last word of one that has died. */
 const leaseMs = 4000;
+/** An instance cannot tell an outage from being cut off. Steps may be repeated anyway, so it lets them go on for this long. */
+const patienceMs = 30_000;
+
+/** A start that takes its run for this instance. Exactly one of the two functions must be called. */
+export interface OwnStart {
+  readonly request: StartRequest;
+  readonly answered: (answer: Started) => void;
+  readonly failed: (failure: unknown) => void;
+}
 
 export class WorkflowRunner {
   readonly #link: Link;
   readonly #definition: Definition;
   /** It begins when the instance has joined. */
-  #loop: WorkerLoop | undefined;
+  #loop: WorkerLoop<TakenRun> | undefined;
   #lineage: Lineage = { earlier: [], predecessors: [] };
   /** With the ids of their runs. */
   readonly #executions = new Map<Execution, string>();
   readonly #waiting: WaitingReplays;
-  /** Whether other code may have paused runs that this one has not tried. */
+  /** By the ids of the runs that it holds: those who wait for their results. */
+  readonly #awaiting = new Map<string, ((result: StepOutcome | undefined) => void)[]>();
+  /** Whether other code has paused runs since this one began to look for them, and where that search goes on. */
   #mayAdopt = false;
+  #adoptFrom: RunPosition | undefined;
   readonly #closing = new AbortController();
   readonly #closed = new AbortController();
 
@@ -51,64 +63,98 @@ export class WorkflowRunner {
     this.#waiting.clear();
   }
 
-  #newLoop(): WorkerLoop {
+  /** Undefined if this instance has no room for the run. */
+  claim(run: NewRun): OwnStart | undefined {
+    const claim = this.#loop?.claim();
+    if (claim === undefined) return undefined;
+    const { code } = this.#definition;
+    return {
+      request: { ...run, taker: { ...claim.worker, code } },
+      answered(answer) {
+        if (typeof answer === "boolean") return claim.answered(undefined);
+        const [token, hold, term] = answer;
+        claim.answered({ task: { id: run.id, hold, token, page: firstPage(run, token, hold, code) }, term });
+      },
+      failed(failure) {
+        if (hasNotRun(failure) || failure instanceof QuotaExceeded) claim.answered(undefined);
+        else claim.unanswered();
+      },
+    };
+  }
+
+  /** Undefined unless this instance has the run. Resolves with undefined if the run does not complete here. */
+  resultOf(id: string): Promise<StepOutcome | undefined> | undefined {
+    const awaiting = this.#awaiting.get(id);
+    return awaiting && new Promise((resolve) => awaiting.push(resolve));
+  }
+
+  #newLoop(): WorkerLoop<TakenRun> {
     const link = this.#link;
     const { name, concurrency, onError } = this.#definition;
-    return new WorkerLoop(link, {
-      queue: runQueueOf(name),
+    return new WorkerLoop<TakenRun>(link, {
+      machine: workflows,
+      queue: name,
       concurrency,
       visibilityTimeoutMs: link.leaseMs ?? leaseMs,
-      start: (job, lost, ended, mayStart) => run(this.#work({ ...job, lost: lost.signal, mayStart }), ended, rethrow),
+      patienceMs,
+      leavesEnds: true,
+      start: (task, lost, ended, mayStart) =>
+        run(this.#hold(task, { hold: task.hold, lost: lost.signal, mayStart }), () => ended(), rethrow),
       beforeAsking: (wanted) => run(this.#adopt(wanted), () => undefined, rethrow),
       onError: (error) => void (this.#closing.signal.aborted || link.isClosed() || onError(error)),
     });
   }
 
   *#adopt(wanted: number): Routine<void> {
-    if (!this.#mayAdopt) return;
+    const from = this.#adoptFrom;
+    if (!this.#mayAdopt && from === undefined) return;
     const { name: workflow, code } = this.#definition;
     const { signal } = this.#closing;
-    this.#mayAdopt = false;
+    if (from === undefined) this.#mayAdopt = false;
     try {
-      const untried = yield* command(this.#link, workflows, "adopt", { workflow, code, wanted }, signal);
-      if (untried > wanted) this.#mayAdopt = true;
+      this.#adoptFrom = yield* command(this.#link, workflows, "adopt", { workflow, code, wanted, from }, signal);
     } catch (failure) {
       this.#mayAdopt = yield* this.#recover(failure, signal);
     }
-    if (this.#mayAdopt) this.#loop?.ask();
+    if (this.#mayAdopt || this.#adoptFrom !== undefined) this.#loop?.ask();
   }
 
-  /** Returns why the job is not done, if it is not. */
-  *#work(job: HeldJob): Routine<string | undefined> {
+  *#hold(task: TakenRun, hold: Hold): Routine<void> {
+    const awaiting: ((result: StepOutcome | undefined) => void)[] = [];
+    this.#awaiting.set(task.id, awaiting);
+    const result = yield* this.#work(task, hold);
+    if (this.#awaiting.get(task.id) === awaiting) this.#awaiting.delete(task.id);
+    for (const resolve of awaiting) resolve(result);
+  }
+
+  /** Returns the result, if the run completes. */
+  *#work({ id, token, page }: TakenRun, hold: Hold): Routine<StepOutcome | undefined> {
     const link = this.#link;
-    const { lost } = job;
-    // The machine has added the job.
-    const data = decodeData(job.data) as RunJob;
-    const [id] = data;
+    const { lost } = hold;
     let status: ExecutionEnd | undefined;
     let finished: readonly Finished[] = [];
-    // If the run is not as new as its job says, the first report finds that out, before any step begins.
-    for (let fresh = newRun(job, data); !lost.aborted; fresh = undefined) {
+    for (let given = page; !lost.aborted; given = undefined) {
       try {
-        const replay = this.#waiting.take(tokenOf(job)) ?? this.#newReplay(id);
+        const replay = this.#waiting.take(token) ?? this.#newReplay(id);
+        const isKept = replay.revision > 0;
         const generation = link.generation?.();
-        const loaded = fresh ?? (yield* this.#load(job, id, replay.position, lost));
-        if (replay.position > 0 && generation !== link.generation?.()) continue;
-        if (loaded === undefined) return undefined;
+        const loaded = yield* this.#load(id, replay, given, lost);
+        if (isKept && generation !== link.generation?.()) continue;
+        if (loaded?.hold !== hold.hold) return undefined;
         // A cancel needs the whole history.
-        if (loaded.isCancelling && !replay.isCancelled && replay.position > 0) continue;
-        const known = status === "overshot" ? { ...loaded, arrivals: [], finished: [] } : { ...loaded, finished };
-        const execution = new Execution(this.#instanceFor(id), job, known, replay);
+        if (loaded.isCancelling && !replay.isCancelled && isKept) continue;
+        const known = status === "overshot" ? { ...loaded, news: undefined, finished: [] } : { ...loaded, finished };
+        const execution = new Execution(this.#instanceFor(id), hold, known, replay);
         status = yield* this.#perform(execution, id);
         finished = execution.finished;
-        if (status === "waiting") this.#waiting.keep(loaded.token, replay);
-        if (status === "waiting" || status === "over") return undefined;
-        if (status === "lost") break;
+        if (status === "waiting") this.#waiting.keep(token, replay);
+        if (status === "completed" && replay.ending?.type === "end") return replay.ending.outcome;
+        if (status !== "stale" && status !== "overshot") return undefined;
       } catch (failure) {
         if (!(yield* this.#recover(failure, lost))) break;
       }
     }
-    return "its instance has lost it";
+    return undefined;
   }
 
   #newReplay(id: string): Replay {
@@ -137,15 +183,21 @@ export class WorkflowRunner {
     }
   }
 
-  /** Undefined if the run no longer needs this job. @param skipped the number of entries of the history that it leaves out */
-  *#load(job: TakenJob, id: string, skipped: number, lost: AbortSignal): Routine<LoadedRun | undefined> {
+  /** Reads what the replay lacks. @param given the run as it came with its task */
+  #load(
+    id: string,
+    { position, revision }: Replay,
+    given: RunPage | undefined,
+    lost: AbortSignal,
+  ): Routine<LoadedRun | undefined> {
     const link = this.#link;
     const workflow = this.#definition.name;
-    const loaded = yield* loadRun(function* (from): Routine<RunPage | undefined> {
-      const query = { machine: workflows, name: "read", input: { workflow, id, from } } as const;
+    const start = { position: revision === 0 ? 0 : position + 1, knownRevision: revision };
+    return loadRun(function* (cursor): Routine<RunPage | undefined> {
+      if (cursor === start && given !== undefined && given.next === undefined) return given;
+      const query = { machine: workflows, name: "read", input: { workflow, id, ...cursor } } as const;
       return (yield* until(link, query, (page) => ({ page }), lost)).page;
-    }, skipped);
-    return loaded?.job === job.id ? loaded : undefined;
+    }, start);
   }
 
   /** Joins the workflow, and then passes on its alerts. One long poll serves all runs of this instance. */
@@ -189,14 +241,10 @@ export class WorkflowRunner {
   }
 }
 
-/** Undefined unless the job is the first of its run, and carries the input. */
-function newRun(job: TakenJob, [id, input, schema]: RunJob): LoadedRun | undefined {
-  if (input === undefined) return undefined;
-  const checked = schema === undefined ? undefined : { schema };
-  const nothing = { history: [], open: [], arrivals: [], signals: [], error: undefined, isCancelling: false };
-  return { id, token: tokenOf(job), input, checked, revision: 0, ...nothing };
-}
-
-function tokenOf({ id }: TakenJob): string {
-  return id.slice(0, id.indexOf("."));
+/** What the machine has stored of a run that this instance has started and taken. */
+function firstPage({ id, input, checked }: NewRun, token: string, hold: number, code: string): RunPage {
+  const history = encodeEntry(inputEntry(input, checked, code));
+  const summary = { id, state: "running", startedAt: 0, endedAt: undefined, error: undefined } as const;
+  const nothing = { outcome: undefined, isCancelling: false, open: [], news: undefined, signals: [], next: undefined };
+  return { ...summary, token, hold, revision: 1, history, first: 0, ...nothing };
 }

@@ -2,8 +2,8 @@
 import type { Link } from "@synod/calls/internal";
 import type { Replay } from "./replay.ts";
 
-/** Shorter historys replay quickly, and their runs must not displace the long ones. */
-const minEntries = 16;
+/** Runs with fewer steps replay quickly, and must not displace the long ones. */
+const minSteps = 16;
 
 export class WaitingReplays {
   readonly #link: Link;
@@ -18,7 +18,7 @@ export class WaitingReplays {
 
   /** The machine must have stored all its events. */
   keep(token: string, replay: Replay): void {
-    if (replay.position < minEntries) return;
+    if (replay.position + replay.pending.size < minSteps) return;
     this.#kept.set(token, { replay, generation: this.#link.generation?.() });
     const [oldest = ""] = this.#kept.keys();
     if (this.#kept.size > this.#maxRuns) this.#kept.delete(oldest);

@@ -12,15 +12,15 @@ import {
 } from "@synod/calls/internal";
 import type { CallOptions, QueryOptions, Known, ClientOf } from "@synod/calls/internal";
 import { decodeData } from "@synod/jobs/internal";
-import { closeDeadlineOf, reporterOf, requireFunction, type CloseOptions } from "@synod/jobs/internal/worker";
+import { closeDeadlineOf, newId, reporterOf, requireFunction, type CloseOptions } from "@synod/jobs/internal/worker";
 import { requireText, requireWhole, type StandardSchema } from "@synod/machines/internal";
-import { randomUUID } from "node:crypto";
-import { decodeEntry, partsOfKey } from "../machine/history.ts";
+import { partsOfKey } from "../machine/history.ts";
 import type { HistoryEntry, OpenStep, RunName, RunState, StepKind } from "../machine/history.ts";
 import { defaultKeepMs, encodeSignal, encodeValue, workflowLimits } from "../machine/limits.ts";
-import type { RunList, RunSummary } from "../machine/reads.ts";
-import type { workflows } from "../machine/workflows.ts";
-import { loadRun } from "./load.ts";
+import type { RunList, RunPosition, RunSummary } from "../machine/reads.ts";
+import type { Started, workflows } from "../machine/workflows.ts";
+import { loadRun, type LoadedRun } from "./load.ts";
+import type { WorkflowRunner } from "./runner.ts";
 import type { Definition, InputAnd, Run, SignalSchemas, StartedRun, WorkflowOptions } from "./types.ts";
 import { check, codeOf, schemaOfSignal, valueOf } from "./values.ts";
 
@@ -113,6 +113,13 @@ export function definitionOf(name: string, perform: Definition["perform"], optio
   return { name, perform, code, input, signals, errors, concurrency, keepMs, onError };
 }
 
+/** What a workflow has if this instance works on its runs. */
+export interface Worked {
+  readonly definition: Definition;
+  readonly runner: Pick<WorkflowRunner, "claim" | "resultOf">;
+  readonly close: (deadlineMs: number) => Promise<void>;
+}
+
 /** The key of a method that only the engine for Effect uses. */
 export const lastResult = Symbol("lastResult");
 
@@ -124,31 +131,35 @@ export class Workflow<
   readonly name: string;
   readonly #client: ClientOf<typeof workflows>;
   readonly #definition: Definition | undefined;
-  readonly #close: ((deadlineMs: number) => Promise<void>) | undefined;
+  readonly #worked: Worked | undefined;
 
-  constructor(
-    client: ClientOf<typeof workflows>,
-    name: string,
-    definition?: Definition,
-    close?: (deadlineMs: number) => Promise<void>,
-  ) {
+  constructor(client: ClientOf<typeof workflows>, name: string, worked?: Worked) {
     this.name = name;
     this.#client = client;
-    this.#definition = definition;
-    this.#close = close;
+    this.#definition = worked?.definition;
+    this.#worked = worked;
   }
 
   /** Resolves when the run is stored. Rejects with InvalidInput, QuotaExceeded, or as clients do. */
   async start(...[value, options = {}]: InputAnd<Input, StartOptions>): Promise<StartedRun<Result>> {
     requireKnown("start", options, { id: true, deadlineMs: true, signal: true });
-    const { id = randomUUID(), ...call } = options;
+    const { id = newId(), ...call } = options;
     const run = { ...this.#named(id), input: encodeValue("the input of a run", value) };
     const schema = this.#definition?.input;
     const checking = schema && check(schema, run.input, `the workflow ${this.name}`);
     // Only an asynchronous schema is awaited, so that runs are stored in the order of the calls.
     const checked = checking instanceof Promise ? await checking : checking;
-    const isStarted = await this.#client.startRun(checked === undefined ? run : { ...run, checked }, call);
-    return { id, isDuplicate: !isStarted, result: () => this.result(id) };
+    const request = checked === undefined ? run : { ...run, checked };
+    const own = this.#worked?.runner.claim(request);
+    let started: Started;
+    try {
+      started = await this.#client.startRun(own?.request ?? request, call);
+    } catch (failure) {
+      own?.failed(failure);
+      throw failure;
+    }
+    own?.answered(started);
+    return { id, isDuplicate: started === false, result: () => this.result(id) };
   }
 
   /**
@@ -171,8 +182,10 @@ export class Workflow<
   /** Waits for the end of a run, also while it is paused or nodes fail. Rejects with its error, RunCancelled or RunNotFound. */
   async result(id: string, options?: Pick<CallOptions, "signal">): Promise<Result> {
     requireKnown("result", options, signalOption);
+    const here = options?.signal === undefined ? await this.#worked?.runner.resultOf(id) : undefined;
+    // The function has returned this type.
+    if (here !== undefined) return valueOf(here) as Result;
     for await (const outcome of this.#client.outcome.subscribe(this.#named(id), options)) {
-      // The function has returned this type.
       if (outcome !== undefined) return valueOf(outcome, this.#definition?.errors) as Result;
     }
     throw options?.signal?.aborted ? new Cancelled({ reason: options.signal.reason }) : new Closed();
@@ -180,16 +193,14 @@ export class Workflow<
 
   /** Resolves with undefined if there is no such run. */
   async get(id: string, options?: QueryOptions): Promise<RunStatus<Input, Result> | undefined> {
-    const name = this.#named(id);
-    const run = await promiseOf(loadRun((from) => resultOf(this.#client.read({ ...name, from }, options))));
+    const run = await this.#load(id, options);
     if (run === undefined) return undefined;
     const { state, startedAt, endedAt, error, outcome, signals } = run;
     // `start` and the function have stored these types.
-    const input = decodeData(run.input) as Input;
+    const input = decodeData(run.input?.sent ?? run.input?.value ?? "") as Input;
     const result = state === "completed" && outcome !== undefined ? (valueOf(outcome) as Result) : undefined;
-    const steps = run.history.map(decodeEntry).flatMap(statusOf);
-    const arrived = new Set(run.arrivals.flatMap((arrival) => (arrival.outcome === undefined ? [] : arrival.key)));
-    const waitsFor = run.open.filter(({ key }) => !arrived.has(key)).flatMap(statusOf);
+    const steps = run.history.flatMap(statusOf);
+    const waitsFor = run.open.filter(({ isOver }) => isOver !== true).flatMap(statusOf);
     return { id, state, startedAt, endedAt, error, input, result, steps, waitsFor, signals };
   }
 
@@ -237,14 +248,12 @@ export class Workflow<
   /** This instance takes no more runs, and begins no more steps. It waits for the steps under way, and hands their runs over. */
   async close(options?: CloseOptions): Promise<void> {
     const deadlineMs = closeDeadlineOf(options);
-    await this.#close?.(deadlineMs);
+    await this.#worked?.close(deadlineMs);
   }
 
   /** @hidden The result of the last step with this name that has succeeded. */
   async [lastResult](id: string, step: string, options?: QueryOptions): Promise<unknown> {
-    const name = this.#named(id);
-    const run = await promiseOf(loadRun((from) => resultOf(this.#client.read({ ...name, from }, options))));
-    const last = run?.history.map(decodeEntry).findLast(({ key, error }) => {
+    const last = (await this.#load(id, options))?.history.findLast(({ key, error }) => {
       const parts = partsOfKey(key);
       return parts.kind === "step" && parts.name === step && error === undefined;
     });
@@ -253,6 +262,11 @@ export class Workflow<
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #load(id: string, options: QueryOptions | undefined): Promise<LoadedRun | undefined> {
+    const name = this.#named(id);
+    return promiseOf(loadRun((cursor) => resultOf(this.#client.read({ ...name, ...cursor }, options))));
   }
 
   #named(id: string): RunName {
@@ -264,7 +278,7 @@ export class Workflow<
     wanted: Pick<RunListOptions, "isNewestFirst" | "startedUntil"> & { readonly states: readonly RunState[] },
     options: QueryOptions & { signal: AbortSignal },
   ): AsyncGenerator<RunSummary, void> {
-    let from: number | undefined;
+    let from: RunPosition | undefined;
     do {
       const page: RunList = await this.#client.list({ workflow: this.name, ...wanted, from }, options);
       for (const run of page.runs) {
@@ -276,7 +290,7 @@ export class Workflow<
   }
 }
 
-function statusOf(step: Partial<HistoryEntry & OpenStep> & Omit<OpenStep, "until">): StepStatus | [] {
+function statusOf(step: Partial<HistoryEntry & OpenStep> & Pick<OpenStep, "key" | "startedAt">): StepStatus | [] {
   const { key, failures = 0, lastError, error = lastError, startedAt, endedAt, until } = step;
   const { kind, name } = partsOfKey(key);
   if (kind === "start") return [];

@@ -3,7 +3,7 @@
  * close gracefully or end without a message, and then another one begins.
  */
 import { both, command, run, type Routine } from "@synod/calls/internal";
-import { schedules, type TakenJob } from "@synod/jobs/internal";
+import { encodeRule, queues, schedules, type TakenJob } from "@synod/jobs/internal";
 import { ScheduleLoop, WorkerLoop } from "@synod/jobs/internal/worker";
 import { JobCaller, queueName, type JobCallerOptions } from "./job-caller.ts";
 import type { Handling } from "./queue-checker.ts";
@@ -23,7 +23,7 @@ const ignore = (): void => undefined;
 
 export class Instance extends JobCaller {
   readonly #options: InstanceOptions;
-  #worker: WorkerLoop | undefined;
+  #worker: WorkerLoop<TakenJob> | undefined;
   #schedule: ScheduleLoop | undefined;
   #awakeAt = 0;
   #isClosing = false;
@@ -111,7 +111,7 @@ export class Instance extends JobCaller {
     else if (worker) yield* worker.close(deadlineMs);
   }
 
-  #newWorker(): WorkerLoop {
+  #newWorker(): WorkerLoop<TakenJob> {
     const { randomness } = this.surroundings;
     const { queue, now, reached, report } = this.#options;
     const { process } = this;
@@ -151,6 +151,7 @@ export class Instance extends JobCaller {
       });
     };
     return new WorkerLoop(link, {
+      machine: queues,
       queue: queueName,
       concurrency,
       visibilityTimeoutMs,
@@ -172,11 +173,10 @@ export class Instance extends JobCaller {
       reached(askedAt > scheduledAt + everyMs ? "runs-missed" : "runs-started");
       this.after(this.surroundings.randomness.integer(0, everyMs), ended);
     };
-    const nextTime = (_rule: string, after: number): number => (Math.floor(after / everyMs) + 1) * everyMs;
     run(
-      command(this.link(), schedules, "define", { name, rule: "interval" }, new AbortController().signal),
+      command(this.link(), schedules, "define", { name, rule: encodeRule({ everyMs }) }, new AbortController().signal),
       () => {
-        if (!this.#isClosing) this.#schedule = new ScheduleLoop(link, { name, nextTime, start, onError: ignore });
+        if (!this.#isClosing) this.#schedule = new ScheduleLoop(link, { name, start, onError: ignore });
       },
       () => this.after(50, () => this.#joinSchedule()),
     );

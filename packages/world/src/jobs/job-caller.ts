@@ -47,6 +47,8 @@ export abstract class JobCaller extends ProcessCaller {
       },
       time: process.time,
       isClosed: () => false,
+      instance: this.surroundings.randomness.integer(1, 2 ** 31),
+      randomId: () => this.surroundings.randomness.integer(1, 2 ** 31),
       soon: (run) => this.surroundings.after(0, () => process.isOver || run()),
     };
     return link;

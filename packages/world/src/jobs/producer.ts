@@ -1,12 +1,12 @@
 /** A client that adds jobs, some with delays and some with the ids of others. At the end, it waits until the queue is empty. */
 import { command, run, until, type Routine } from "@synod/calls/internal";
-import { jobLimits, queues } from "@synod/jobs/internal";
+import { queues } from "@synod/jobs/internal";
 import { JobCaller, queueName as queue, type JobCallerOptions } from "./job-caller.ts";
 import type { Addition } from "./queue-checker.ts";
 
 const never = new AbortController().signal;
 /** Ids are kept for longer than a run lasts. */
-const limits = { keepIdMs: 86_400_000, maxJobs: jobLimits.jobs, maxBytes: jobLimits.sizeBytes };
+const limits = { keepIdMs: 86_400_000 };
 /** The number of jobs in a run stays small, so that the workers can finish them soon after the faults. */
 const maxJobs = 30;
 

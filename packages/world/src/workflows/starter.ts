@@ -70,7 +70,7 @@ export class Starter extends JobCaller {
     const name = { workflow, id };
     const plan = drawPlan(randomness);
     const input = encodeValue("a plan", { plan, isNew: randomness.chance(newChance) } satisfies Input);
-    const start = (): Routine<boolean> => command(this.link(), workflows, "startRun", { ...name, input }, never);
+    const start = (): Routine<boolean> => this.#startRun({ ...name, input });
     this.#open.add(id);
     if (!(yield* this.#insist((isRepeated) => orTrue(start(), isRepeated))))
       checker.broken(`the new id ${id} is taken`);
@@ -108,9 +108,13 @@ export class Starter extends JobCaller {
     return trail;
   }
 
+  *#startRun(run: RunName & { readonly input: string }): Routine<boolean> {
+    return (yield* command(this.link(), workflows, "startRun", run, never)) !== false;
+  }
+
   *#judgeSignals(name: RunName, known: Omit<EndedSignals, "stored">): Routine<void> {
     const { checker, reached } = this.#options;
-    const query = { machine: workflows, name: "read", input: { ...name, from: 0 } } as const;
+    const query = { machine: workflows, name: "read", input: { ...name, position: 0 } } as const;
     const stored = yield* this.#insist(() => until(this.link(), query, (page) => page?.signals ?? [], never));
     const mistake = mistakeInSignals({ ...known, stored });
     if (mistake !== undefined) checker.broken(`the run ${name.id} ${mistake}`);

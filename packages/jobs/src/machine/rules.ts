@@ -1,7 +1,7 @@
 /** The rules of schedules, as the text that the machine stores, and the times that follow from them. */
 import { requireText, requireWhole } from "@synod/machines/internal";
 import { Cron } from "croner";
-import { jobLimits } from "../machine/limits.ts";
+import { jobLimits } from "../limits.ts";
 
 const dayMs = 86_400_000;
 
@@ -27,9 +27,23 @@ export function encodeRule({ cron, timeZone, everyMs }: Rule): string {
   return rule;
 }
 
+/** The last answer for each rule. Thousands of schedules may share one, and a time in a zone takes a millisecond to find. */
+const found = new Map<string, { readonly after: number; readonly next: number }>();
+const maxFound = 1000;
+
 /** The first time of a rule after this one, in milliseconds since 1970. @throws RangeError */
 export function nextTime(rule: string, after: number): number {
+  const last = found.get(rule);
+  if (last !== undefined && last.after <= after && after < last.next) return last.next;
+  const next = findNextTime(rule, after);
+  if (found.size >= maxFound) found.clear();
+  found.set(rule, { after, next });
+  return next;
+}
+
+function findNextTime(rule: string, after: number): number {
   const { cron = "", timeZone = "UTC", everyMs }: Rule = JSON.parse(rule);
+  if (everyMs !== undefined) requireWhole("everyMs", everyMs, 1);
   if (everyMs !== undefined) return (Math.floor(after / everyMs) + 1) * everyMs;
   try {
     new Intl.DateTimeFormat("en", { timeZone });

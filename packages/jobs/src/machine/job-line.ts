@@ -1,0 +1,158 @@
+/** The tables of the queues, and what a job does in its line. It is blocked while an earlier one with its key is neither completed nor dead. */
+import { table, withLargeRows, type TablesOf } from "@synod/machines/internal";
+import { Leases, leaseTables } from "../tasks/leases.ts";
+import { Line, lines, type LineContext } from "../tasks/line.ts";
+import { backoffAfter, byStage, type Task } from "../tasks/task.ts";
+import type { TakenTask } from "../tasks/work.ts";
+import { defaultJobSettings, type JobSettings } from "./new-job.ts";
+
+export interface StoredJob extends Task {
+  /** Only workers decode it. It is a string, because a command would get a copy of bytes. */
+  data: string;
+  /** What a schema has made of the data, or `sameAsData`. Missing until a schema has checked them. */
+  output?: string | undefined;
+  /** Each is missing if it is the default, and `keepIdMs` if it is 0. */
+  attempts?: number;
+  backoffMs?: number;
+  keepIdMs?: number;
+  /** Why its last attempt has failed. */
+  error?: string | undefined;
+  /** Only for a job with a key: its turn among those with that key, and when its delay ends. */
+  key?: string | undefined;
+  turn?: number;
+  dueAt?: number;
+}
+
+/** A job with a key that is neither completed nor dead. */
+export interface Turn {
+  readonly queue: string;
+  readonly key: string;
+  readonly turn: number;
+  readonly id: string;
+}
+
+export const queueTables = {
+  jobs: withLargeRows(table<StoredJob>()({ key: ["queue", "id"], indexes: { byStage } })),
+  lines,
+  turns: table<Turn>()({ key: ["queue", "key", "turn"] }),
+  options: table<Partial<JobSettings> & { readonly queue: string }>()({ key: "queue" }),
+  ...leaseTables,
+};
+
+export type QueueTables = TablesOf<typeof queueTables>;
+
+export interface TakenJob extends TakenTask, Readonly<Pick<StoredJob, "data" | "output" | "attempt">> {}
+
+export function sizeOf({ id, data, output = "", error = "", key = "" }: Readonly<StoredJob>): number {
+  return id.length + data.length + output.length + error.length + key.length;
+}
+
+export class JobLine extends Line<StoredJob, TakenJob> {
+  /** The rank of a completed job is the time at which its id is forgotten. */
+  protected readonly keepMs = 0;
+  readonly #tables: QueueTables;
+  readonly #context: LineContext;
+
+  constructor(tables: QueueTables, name: string, context: LineContext, leases = new Leases(tables, context)) {
+    super(name, { tasks: tables.jobs, lines: tables.lines, leases, context });
+    this.#tables = tables;
+    this.#context = context;
+  }
+
+  /** Runs `change`, and stores what it has done. */
+  static with<Result>(
+    tables: QueueTables,
+    name: string,
+    context: LineContext,
+    change: (line: JobLine) => Result,
+  ): Result {
+    const line = new JobLine(tables, name, context);
+    const result = change(line);
+    line.save();
+    line.leases.save();
+    return result;
+  }
+
+  override add(job: StoredJob): void {
+    super.add(job);
+    this.row.sizeBytes += sizeOf(job);
+  }
+
+  /** Puts a job behind the others with its key. */
+  join(job: StoredJob, dueAt: number): void {
+    const { queue, id, key } = job;
+    if (key === undefined) return this.enqueue(job, dueAt);
+    const isFirst = this.#firstWith(key) === undefined;
+    if (isFirst) this.enqueue(job, dueAt);
+    else this.move(job, "blocked");
+    job.turn = job.place;
+    job.dueAt = dueAt;
+    this.#tables.turns.insert({ queue, key, turn: job.turn, id });
+  }
+
+  handOut({ id, data, output, attempt, hold }: StoredJob): { readonly taken: TakenJob; readonly sizeBytes: number } {
+    const taken = output === undefined ? { id, data, attempt, hold } : { id, data, attempt, hold, output };
+    return { taken, sizeBytes: id.length + data.length + (output?.length ?? 0) };
+  }
+
+  update(job: StoredJob, fields: Partial<Pick<StoredJob, "data" | "output" | "error" | "key">>): void {
+    this.row.sizeBytes -= sizeOf(job);
+    Object.assign(job, fields);
+    this.row.sizeBytes += sizeOf(job);
+  }
+
+  complete(job: StoredJob): void {
+    const { keepIdMs = 0 } = job;
+    if (keepIdMs === 0) return this.remove(job);
+    this.clear(job);
+    this.move(job, "completed", this.#context.now + keepIdMs);
+    this.#passTurn(job);
+    this.update(job, { data: "", output: undefined, error: undefined, key: undefined });
+  }
+
+  fail(job: StoredJob, error: string, isFinal = false): void {
+    const { now, random } = this.#context;
+    const { attempt, attempts = defaultJobSettings.attempts, backoffMs = defaultJobSettings.backoffMs } = job;
+    this.clear(job);
+    this.update(job, { error });
+    if (attempt < attempts && !isFinal) return this.enqueue(job, now + backoffAfter(attempt, backoffMs, random));
+    this.move(job, "dead");
+    this.#passTurn(job);
+  }
+
+  /** Gives a dead job all its attempts again. */
+  retry(job: StoredJob): void {
+    this.update(job, { error: undefined });
+    job.attempt = 0;
+    this.join(job, this.#context.now);
+  }
+
+  override remove(job: StoredJob): void {
+    super.remove(job);
+    this.row.sizeBytes -= sizeOf(job);
+    if (job.stage !== "dead") this.#passTurn(job);
+  }
+
+  protected endIfSpent(job: StoredJob): boolean {
+    const isSpent = job.attempt >= (job.attempts ?? defaultJobSettings.attempts);
+    if (isSpent) this.fail(job, "its process died, or stayed blocked, while it ran only this job");
+    return isSpent;
+  }
+
+  protected forget(job: StoredJob): number {
+    this.remove(job);
+    return 1;
+  }
+
+  #passTurn({ queue, key, turn = 0 }: StoredJob): void {
+    if (key === undefined) return;
+    this.#tables.turns.delete([queue, key, turn]);
+    const first = this.#firstWith(key);
+    const next = first === undefined ? undefined : this.open(first.id);
+    if (next?.stage === "blocked") this.enqueue(next, next.dueAt ?? 0);
+  }
+
+  #firstWith(key: string): Turn | undefined {
+    return this.#tables.turns.rows([this.row.name, key]).next().value;
+  }
+}

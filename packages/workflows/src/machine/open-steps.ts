@@ -1,0 +1,107 @@
+/**
+ * The steps of one run that are not in its history yet. Those that have news or a due time are in its agenda. So a sleep needs no
+ * timer: it is over when its time in the agenda has passed.
+ */
+import { partsOfKey, type StepOutcome } from "./history.ts";
+import type { StoredRun, StoredStep, WorkflowTables } from "./tables.ts";
+
+/** The outcome of a step that has news; undefined at the end of a backoff. */
+export function outcomeOf({ key, value, error }: StoredStep): StepOutcome | undefined {
+  if (value !== undefined) return error === undefined ? { value } : { value, error };
+  return key.startsWith("step ") ? undefined : { value: "" };
+}
+
+export function nextOrder(run: StoredRun): number {
+  return (run.news = (run.news ?? 0) + 1);
+}
+
+export class OpenSteps {
+  readonly #tables: WorkflowTables;
+  readonly #run: StoredRun;
+
+  constructor(tables: WorkflowTables, run: StoredRun) {
+    this.#tables = tables;
+    this.#run = run;
+  }
+
+  /** The earliest time in the agenda. */
+  get dueAt(): number | undefined {
+    const { token, agenda = 0 } = this.#run;
+    return agenda === 0 ? undefined : this.#tables.agenda.rows([token]).next().value?.at;
+  }
+
+  get(key: string): StoredStep | undefined {
+    const { token, steps = 0 } = this.#run;
+    return steps === 0 ? undefined : this.#tables.steps.get([token, key]);
+  }
+
+  /** @throws RangeError */
+  require(key: string): StoredStep {
+    const step = this.get(key);
+    if (step === undefined) throw new RangeError(`the run ${this.#run.id} has not asked for ${key}`);
+    return step;
+  }
+
+  all(): StoredStep[] {
+    const { token, steps = 0 } = this.#run;
+    return steps === 0 ? [] : [...this.#tables.steps.rows([token])];
+  }
+
+  /** @throws RangeError */
+  open(key: string, startedAt: number, fields?: Partial<StoredStep>): StoredStep {
+    const run = this.#run;
+    if (this.get(key) !== undefined) throw new RangeError(`the run ${run.id} has asked twice for ${key}`);
+    run.steps = (run.steps ?? 0) + 1;
+    return this.#tables.steps.put({
+      token: run.token,
+      key,
+      startedAt,
+      revision: run.revision,
+      number: nextOrder(run),
+      ...fields,
+    });
+  }
+
+  /** Gives the step news from this time on, in place of those that it had. Without a time, it has none. */
+  schedule(step: StoredStep, at: number | undefined, fields?: Partial<StoredStep>): void {
+    this.#replace(step, { ...step, ...fields, at, order: at === undefined ? undefined : nextOrder(this.#run) });
+  }
+
+  listen(step: StoredStep, isListening: boolean): void {
+    const { token, key, revision, names = [partsOfKey(key).name] } = step;
+    if (isListening === (step.isListening ?? false)) return;
+    if (isListening) this.#tables.listeners.put({ token, key, revision, names, order: nextOrder(this.#run) });
+    else this.#tables.listeners.delete([token, key]);
+    this.#run.listeners = (this.#run.listeners ?? 0) + (isListening ? 1 : -1);
+    this.#replace(step, { ...step, isListening });
+  }
+
+  close(step: StoredStep): void {
+    const run = this.#run;
+    const { token, key } = step;
+    this.#setAgenda(step, false);
+    if (step.isListening === true) {
+      this.#tables.listeners.delete([token, key]);
+      run.listeners = (run.listeners ?? 0) - 1;
+    }
+    this.#tables.steps.delete([token, key]);
+    run.steps = (run.steps ?? 0) - 1;
+  }
+
+  closeAll(spared: readonly string[] = []): void {
+    for (const step of this.all()) if (!spared.includes(step.key)) this.close(step);
+  }
+
+  #replace(old: StoredStep, step: StoredStep): void {
+    this.#setAgenda(old, false);
+    this.#tables.steps.put(step);
+    this.#setAgenda(step, true);
+  }
+
+  #setAgenda({ token, key, at, order = 0, isListening = false }: StoredStep, isListed: boolean): void {
+    if (at === undefined || (key.startsWith("signal ") && !isListening)) return;
+    if (isListed) this.#tables.agenda.put({ token, at, order, key });
+    else this.#tables.agenda.delete([token, at, order]);
+    this.#run.agenda = (this.#run.agenda ?? 0) + (isListed ? 1 : -1);
+  }
+}

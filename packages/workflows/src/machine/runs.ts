@@ -1,0 +1,191 @@
+/** The runs that one command changes, with the lines of their workflows. `save` stores them. */
+import { defaultJobSettings, Leases, Line, newTask, queues, type Lease } from "@synod/jobs/internal";
+import { requireText } from "@synod/machines/internal";
+import { failureOf } from "./failure.ts";
+import { inputEntry, type Checked, type RunName } from "./history.ts";
+import { RunLifecycle, type RunHost } from "./lifecycle.ts";
+import { defaultKeepMs, workflowLimits } from "./limits.ts";
+import { pageOf, type TakenRun } from "./reads.ts";
+import { append } from "./stored-history.ts";
+import type { StoredRun, StoredWorkflow, WorkflowContext, WorkflowTables } from "./tables.ts";
+
+export interface NewRun extends RunName {
+  readonly input: string;
+  readonly checked?: Checked | undefined;
+}
+
+/** The instance gets a run with its task if it has no more than this. It reads a larger one, because answers go through the log. */
+const small = { steps: 16, sizeBytes: 8192 };
+
+export function newWorkflow(name: string): StoredWorkflow {
+  const counts = { running: 0, waiting: 0, paused: 0, completed: 0, failed: 0, cancelled: 0 };
+  return { name, ...counts, started: 0, keepMs: defaultKeepMs, lastCode: "" };
+}
+
+/** @throws TypeError, RangeError */
+export function requireChecked({ schema, output }: Checked): Checked {
+  requireText("schema", schema);
+  if (output !== undefined) requireText("output", output, workflowLimits.valueBytes);
+  return { schema, output };
+}
+
+export class Runs implements RunHost {
+  readonly tables: WorkflowTables;
+  readonly context: WorkflowContext;
+  readonly leases: Leases;
+  readonly #lines = new Map<string, RunLine>();
+
+  private constructor(tables: WorkflowTables, context: WorkflowContext) {
+    this.tables = tables;
+    this.context = context;
+    this.leases = new Leases(context.tablesOf(queues), context);
+  }
+
+  /** Makes a command of a function that changes runs. */
+  static command<Input, Answer>(
+    change: (runs: Runs, input: Input) => Answer,
+  ): (tables: WorkflowTables, input: Input, context: WorkflowContext) => Answer {
+    return (tables, input, context) => {
+      const runs = new Runs(tables, context);
+      const answer = change(runs, input);
+      runs.save();
+      return answer;
+    };
+  }
+
+  /** Adds the workflow if it is new. @throws RangeError */
+  lineOf(name: string): RunLine {
+    const known = this.#lines.get(name);
+    if (known !== undefined) return known;
+    const { workflows } = this.tables;
+    requireText("workflow", name, workflowLimits.nameLength);
+    const stored = workflows.get(name);
+    if (stored === undefined && workflows.count() >= workflowLimits.workflows)
+      throw new RangeError(`a cluster may have ${workflowLimits.workflows} workflows; put what varies into the input`);
+    const line = new RunLine(this, name, stored);
+    this.#lines.set(name, line);
+    return line;
+  }
+
+  open({ workflow, id }: RunName): RunLifecycle | undefined {
+    const isKnown = this.#lines.has(workflow) || this.tables.workflows.get(workflow) !== undefined;
+    const line = isKnown ? this.lineOf(workflow) : undefined;
+    const run = line?.open(id);
+    return line && run && new RunLifecycle(this, line, run);
+  }
+
+  /**
+   * @param taker an instance that takes the run at once, unless others wait before it. Its schema has checked the input.
+   * @throws RangeError
+   */
+  start(
+    { workflow, id, input, checked }: NewRun,
+    taker?: { readonly lease: Lease; readonly code: string },
+  ): RunLifecycle {
+    requireText("id", id, workflowLimits.idLength);
+    requireText("input", input, workflowLimits.valueBytes);
+    const { now, random } = this.context;
+    const line = this.lineOf(workflow);
+    const number = line.workflow.started++;
+    // The time comes first, so that new rows lie together on the disk.
+    const token = `${now.toString(36)}${Math.floor(random() * 2 ** 41).toString(36)}-${number.toString(36)}`;
+    const run: StoredRun = {
+      queue: workflow,
+      id,
+      ...newTask,
+      token,
+      startedAt: now,
+      number,
+      state: "running",
+      revision: 0,
+      entries: 0,
+      tail: "",
+      sizeBytes: 0,
+    };
+    line.workflow.running += 1;
+    line.add(run);
+    const isTaken = taker !== undefined && line.row.waiting === 0 && line.take(run, taker.lease);
+    if (!isTaken) line.move(run, "waiting");
+    append(this.tables, run, inputEntry(input, checked && requireChecked(checked), isTaken ? taker.code : undefined));
+    return new RunLifecycle(this, line, run);
+  }
+
+  /** The runs must be opened again afterwards. */
+  save(): void {
+    for (const line of this.#lines.values()) line.save();
+    this.#lines.clear();
+    this.leases.save();
+  }
+}
+
+export class RunLine extends Line<StoredRun, TakenRun> {
+  readonly workflow: StoredWorkflow;
+  readonly #runs: Runs;
+  readonly #stored: Readonly<StoredWorkflow> | undefined;
+
+  constructor(runs: Runs, name: string, stored: Readonly<StoredWorkflow> | undefined) {
+    const { tables, leases, context } = runs;
+    super(name, { tasks: tables.runs, lines: tables.lines, leases, context });
+    this.workflow = { ...(stored ?? newWorkflow(name)) };
+    this.#runs = runs;
+    this.#stored = stored;
+  }
+
+  /** The rank of an ended run is the time of its end, so a new `keepMs` applies to all at once. */
+  protected get keepMs(): number {
+    return this.workflow.keepMs;
+  }
+
+  override take(run: StoredRun, lease: Lease): boolean {
+    const isTaken = super.take(run, lease);
+    if (isTaken) run.revision ||= 1;
+    return isTaken;
+  }
+
+  handOut(run: StoredRun): { readonly taken: TakenRun; readonly sizeBytes: number } {
+    const { id, hold, token, paged, steps = 0, sizeBytes } = run;
+    const { tables, context } = this.#runs;
+    const isSmall = paged === undefined && steps <= small.steps && sizeBytes <= small.sizeBytes;
+    const page = isSmall ? pageOf(tables, run, { position: 0, knownRevision: 0 }, context.now) : undefined;
+    return {
+      taken: { id, hold, token, page },
+      sizeBytes: 3 * id.length + (isSmall ? run.tail.length + sizeBytes + 1024 * steps : 0),
+    };
+  }
+
+  /** A failed run was active only because its instance had stayed on for attempts under way. */
+  override release(run: StoredRun): void {
+    if (run.state === "failed") this.move(run, "dead");
+    else super.release(run);
+  }
+
+  override save(): void {
+    super.save();
+    const fields = Object.keys(this.workflow) as (keyof StoredWorkflow)[];
+    if (fields.some((field) => this.workflow[field] !== this.#stored?.[field]))
+      this.#runs.tables.workflows.put(this.workflow);
+  }
+
+  protected override wake(run: StoredRun): void {
+    this.#lifecycleOf(run).resume();
+  }
+
+  /** A paused run would be tried again, and end further instances, so it fails. */
+  protected endIfSpent(run: StoredRun): boolean {
+    if (run.attempt < defaultJobSettings.attempts || run.state === "failed") return false;
+    const advice = "find out whether it ends or blocks their process, and then retry it";
+    this.#lifecycleOf(run).end(
+      "failed",
+      failureOf(new Error(`the run ${run.id} has lost its instance again and again; ${advice}`)),
+    );
+    return true;
+  }
+
+  protected forget(run: StoredRun): number {
+    return this.#lifecycleOf(run).forget();
+  }
+
+  #lifecycleOf(run: StoredRun): RunLifecycle {
+    return new RunLifecycle(this.#runs, this, run);
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * The tables of the workflows. A run is one row, which is also its task. A short run needs no other: further rows have the pages of a long
+ * history, and what the run waits for. They begin with its token, so those of one run lie together.
+ */
+import { byStage, lines, type Task } from "@synod/jobs/internal";
+import { table, withLargeRows, type BuiltInContext, type TablesOf } from "@synod/machines/internal";
+import type { FailedStep, OpenStep, RunName, RunState, StoredSignal } from "./history.ts";
+
+/** Times are in milliseconds since 1970. Most runs sleep or have ended, so what only some need is optional. */
+export interface StoredRun extends Task {
+  /** Tells it from other runs that had this id. The ids of its children begin with it. */
+  readonly token: string;
+  readonly startedAt: number;
+  /** The number of runs that its workflow has started before it. */
+  readonly number: number;
+  state: RunState;
+  /** 0 until an instance has taken it, and then 1 plus the number of its reports. */
+  revision: number;
+  /** The number of entries of its history, of which the input is the first. */
+  entries: number;
+  /** The last entries. The `paged` ones before them are in pages. */
+  tail: string;
+  paged?: number | undefined;
+  /** The size of its outcomes and signals. */
+  sizeBytes: number;
+  /** The numbers of its rows in these tables, so that most commands need not look there. */
+  steps?: number;
+  agenda?: number;
+  listeners?: number;
+  signals?: number;
+  children?: number;
+  waiters?: number;
+  /** How many of its open steps and entries are of the kind `start`. They do not count for the limit. */
+  starts?: number;
+  /** The last `order` that it has given out. */
+  news?: number;
+  /** The revision that has last opened a child. */
+  childrenAt?: number;
+  /** The token of the run whose child it is. */
+  startedBy?: string;
+  isCancelling?: boolean;
+  endedAt?: number | undefined;
+  /** Its encoded result or error, once it has ended. */
+  outcome?: string | undefined;
+  /** Why it is paused, or has no result. */
+  error?: string | undefined;
+  /** The version of the function that has failed it. */
+  failedBy?: string | undefined;
+  /** How often it was paused since an instance has started, and by which versions of the function since it last went on. */
+  pauses?: number;
+  pausedBy?: readonly string[] | undefined;
+}
+
+interface OfRun {
+  readonly token: string;
+}
+
+export interface HistoryPage extends OfRun {
+  /** The positions of its first entry, and of the one after its last. */
+  readonly first: number;
+  readonly end: number;
+  readonly text: string;
+}
+
+/** The news of a run count in the order of their times, and then of their numbers. */
+export interface Moment {
+  readonly at: number;
+  readonly order: number;
+}
+
+export interface StoredStep extends OfRun, Omit<OpenStep, "until" | "isOver"> {
+  /** The revision of the run that has opened it. */
+  readonly revision: number;
+  /** When its outcome has arrived, or when its sleep, timeout or backoff ends. */
+  readonly at?: number | undefined;
+  readonly order?: number | undefined;
+  /** The outcome of a call or child, until it is in the history. */
+  readonly value?: string | undefined;
+  readonly error?: string | undefined;
+  /** The signals of a wait for several. */
+  readonly names?: readonly string[] | undefined;
+  /** The id of the child that it has started. */
+  readonly child?: string | undefined;
+}
+
+/** An open step that has news, or will have. A wait is in the agenda only while it listens. */
+export interface AgendaItem extends OfRun, Moment {
+  readonly key: string;
+}
+
+/** A wait that may take a signal. */
+export interface Listener extends OfRun, Pick<StoredStep, "key" | "revision"> {
+  readonly names: readonly string[];
+  readonly order: number;
+}
+
+export interface SignalRow extends OfRun, StoredSignal, Moment {}
+
+/** Another run: a child, or one whose step waits for this one. */
+export interface Relative extends OfRun, RunName {
+  readonly relative: string;
+  readonly key: string;
+}
+
+export interface FailedStepRow extends OfRun, FailedStep {
+  readonly order: number;
+}
+
+/** With the number of runs in each state. */
+export interface StoredWorkflow extends Record<RunState, number> {
+  readonly name: string;
+  started: number;
+  keepMs: number;
+  /** The version of the instance that has started last. */
+  lastCode: string;
+}
+
+/** A version of a workflow's function. */
+export interface StoredCode {
+  readonly workflow: string;
+  readonly code: string;
+  /** Its place by its first deploy. */
+  readonly order: number;
+  /** The version that was deployed when it came; empty for the first. */
+  readonly before: string;
+  /** How often it has paused a run. */
+  readonly pauses: number;
+}
+
+/** What the instances of a workflow follow with one long poll. */
+export interface Alerts {
+  readonly workflow: string;
+  /** The last runs that got news while an instance had them, and the number of all such events. */
+  readonly ids: readonly string[];
+  readonly count: number;
+  /** How often a run was paused. */
+  readonly pauses: number;
+}
+
+export const workflowTables = {
+  runs: withLargeRows(
+    table<StoredRun>()({
+      key: ["queue", "id"],
+      indexes: { byStage, byState: ["queue", "state", "startedAt", "number"] },
+    }),
+  ),
+  pages: withLargeRows(table<HistoryPage>()({ key: ["token", "end"] })),
+  steps: table<StoredStep>()({ key: ["token", "key"] }),
+  agenda: table<AgendaItem>()({ key: ["token", "at", "order"] }),
+  listeners: table<Listener>()({ key: ["token", "key"] }),
+  signals: withLargeRows(table<SignalRow>()({ key: ["token", "name", "order"] })),
+  children: table<Relative>()({ key: ["token", "relative"] }),
+  waiters: table<Relative>()({ key: ["token", "relative", "key"] }),
+  failedSteps: table<FailedStepRow>()({ key: ["token", "order"] }),
+  lines,
+  workflows: table<StoredWorkflow>()({ key: "name" }),
+  codes: table<StoredCode>()({ key: ["workflow", "code"] }),
+  alerts: table<Alerts>()({ key: "workflow" }),
+};
+
+export type WorkflowTables = TablesOf<typeof workflowTables>;
+
+export type WorkflowContext = BuiltInContext<"alarm" | "checkLease" | "resumePaused" | "cancel" | "retryChild">;
