@@ -165,15 +165,14 @@ describe("a queue", () => {
     await expect.poll(() => seen).toEqual([1, 3, 4]);
   });
 
-  test("tells a worker that was blocked for too long, and does not count its completion", async () => {
+  test("counts the completion of a worker that was blocked for longer than its timeout", async () => {
     const queue = cluster.queue<string>("blocked", { attempts: 1 });
-    const lost = Promise.withResolvers<unknown>();
-    const block = (): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 550);
-    await using _ = queue.work(block, { visibilityTimeoutMs: 500, onError: lost.resolve });
+    const block = vi.fn((): unknown => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 550));
+    const onError = vi.fn();
+    await using _ = queue.work(block, { visibilityTimeoutMs: 500, onError });
     await queue.add("data");
-    expect(await lost.promise).toBeInstanceOf(JobLost);
-    // Only the third loss in a row is charged.
-    await expect.poll(() => queue.counts(), { timeout: 15_000 }).toEqual({ ...none, dead: 1 });
+    await hasCounts(queue, {});
+    expect([block.mock.calls.length, onError.mock.calls]).toEqual([1, []]);
   });
 
   test("fires the signal of a job that outlasts the deadline of close, and gives the job back", async () => {
@@ -331,7 +330,7 @@ test("a worker that holds no job lets a lease expire that covers one, as after a
   onTestFinished(() => commands.mockRestore());
   commands.mockImplementationOnce(function (this: Session, encode, decode, resolve, ...rest) {
     const withoutJobs = (outcome: unknown): void => {
-      Object(outcome).answer.jobs = [];
+      Object(outcome).answer.tasks = [];
       resolve(outcome);
     };
     submitCommand.call(this, encode, decode, withoutJobs, ...rest);

@@ -54,7 +54,7 @@ test("a cluster that closes waits for the step under way, and gives its run back
   }
   expect(ship).not.toHaveBeenCalled();
   await using cluster = await Cluster.start(options);
-  expect(await cluster.queue("synod/workflows/flow").counts()).toMatchObject({ waiting: 1, active: 0 });
+  expect(await cluster.inspect().workflows()).toMatchObject([{ ready: 1, active: 0 }]);
   expect(await cluster.workflow("flow", perform).result("ada")).toEqual(["mailed", "shipped"]);
   expect(mail).toHaveBeenCalledOnce();
 });

@@ -1,55 +1,67 @@
 /** The rules of docs/jobs.md, for the commands that workers and instances send. */
-import { queues as version1 } from "@synod/node-state/internal";
 import { describe, expect, test } from "vitest";
 import { oneExecutor } from "../../executor/test/one-executor.ts";
 import { builtInQueues, builtInSchedules } from "../src/machine/built-in.ts";
+import { queueTables, type TakenJob } from "../src/machine/job-line.ts";
 import type { JobPage } from "../src/machine/job-lists.ts";
-import { defaultJobSettings, newJob, type NewJob } from "../src/machine/new-job.ts";
-import { queues, type Assignment, type WorkerReport } from "../src/machine/queues.ts";
+import { newJob, type NewJob } from "../src/machine/new-job.ts";
+import { queues } from "../src/machine/queues.ts";
+import { encodeRule } from "../src/machine/rules.ts";
 import { schedules } from "../src/machine/schedules.ts";
+import type { Assignment, TaskNews, WorkerReport } from "../src/tasks/work.ts";
 
 const hourMs = 3_600_000;
 const queue = "mails";
-const builtIn = [builtInQueues([]), builtInSchedules];
+const builtIn = [builtInQueues, builtInSchedules({ require: () => undefined, isUnserved: () => false })];
+
+type Answer = Assignment<TakenJob> & { readonly lease: number };
 
 function newQueue() {
-  const executor = oneExecutor({ ...queues, queries: { ...queues.queries, all: (state: never) => state } }, builtIn);
+  const all = (tables: object) => Object.keys(queueTables).flatMap((name) => [...tables[name].rows()]);
+  const definition = { ...queues, queries: { ...queues.queries, all } };
+  const executor = oneExecutor(definition, [{ ...builtInQueues, definition }]);
   const settings = { delayMs: 0, attempts: 1, backoffMs: 0, keepIdMs: 0, maxJobs: 100, maxBytes: 2 ** 22 };
-  const nothing = {
-    lease: 0,
-    timeoutMs: hourMs,
-    completed: [],
-    failed: [],
-    released: [],
-    lost: [],
-    cleared: [],
-    wanted: 0,
-  };
+  const nothing = { queue, timeoutMs: hourMs, term: 0, news: [], wasBlocked: false, wanted: 0 };
+  let workers = 0;
+  let nowMs = 0;
+  /** Without a lease, it is the report of a new worker in a process of its own. */
+  const work = ({ lease = ++workers, ...report }: Partial<WorkerReport>): Answer => ({
+    ...(executor.command("work", { ...nothing, lease, instance: lease, ...report }) as Answer),
+    lease,
+  });
   return {
     ...executor,
     add: (id: string, job?: Partial<NewJob>) => executor.command("add", { queue, id, data: "x", ...settings, ...job }),
-    work: (report: Partial<WorkerReport>) => executor.command("work", { queue, ...nothing, ...report }) as Assignment,
+    work,
+    /** Reports one outcome for all jobs of an answer. */
+    end: ({ lease, tasks }: Answer, outcome: TaskNews[2], report?: Partial<WorkerReport>) =>
+      work({ lease, news: tasks.map(({ id, hold }) => [id, hold, outcome, "error"]), ...report }),
+    /** The executor works all the time, so that each check of a lease runs. */
+    pass(ms: number): void {
+      for (let left = 4; left > 0; left--) executor.setTime((nowMs += ms / 4));
+    },
     counts: () => executor.query("counts", queue),
   };
 }
 
 describe("a queue", () => {
   test("gives the jobs that a worker has not started to the next one, first and with all their attempts", () => {
-    const { add, work } = newQueue();
+    const { add, work, end } = newQueue();
     for (const id of ["a", "b", "c"]) add(id);
-    work({ lease: work({ wanted: 2 }).lease, released: ["a", "b"] });
-    expect(work({ wanted: 3 }).jobs).toMatchObject(["a", "b", "c"].map((id) => ({ id, data: "x", attempt: 1 })));
+    end(work({ wanted: 2 }), "released");
+    expect(work({ wanted: 3 }).tasks).toMatchObject(["a", "b", "c"].map((id) => ({ id, data: "x", attempt: 1 })));
   });
 
   test("neither gets nor stores the usual settings of a job, and still applies them", () => {
-    const { command, query, work, setTime } = newQueue();
-    const job = newJob(queue, "x", { attempts: 5 }, () => "a");
+    const { command, query, work, end, setTime } = newQueue();
+    const job = newJob(queue, "x", {}, () => "a");
     command("add", job);
     expect(Object.keys(job)).toEqual(["queue", "id", "data"]);
-    expect(Object(query("all")).byName.get(queue).jobs.get("a")).not.toHaveProperty("attempts");
+    expect(query("all")).toMatchObject([{ id: "a" }, { name: queue }]);
+    expect(Object(query("all"))[0]).not.toHaveProperty("attempts");
     const stages = [1, 2, 3, 4, 5].map((hours) => {
       setTime(hours * hourMs);
-      work({ lease: work({ wanted: 1 }).lease, failed: [["a", "down"]] });
+      end(work({ wanted: 1 }), "failed");
       return Object(query("job", { queue, id: "a" })).stage;
     });
     expect(stages).toEqual(["delayed", "delayed", "delayed", "delayed", "dead"]);
@@ -59,17 +71,17 @@ describe("a queue", () => {
     const { add, work, command, counts } = newQueue();
     for (const id of ["a", "b"]) add(id);
     work({ wanted: 1 });
-    work({ lease: work({ wanted: 1 }).lease, completed: ["a"] });
+    work({ news: work({ wanted: 1 }).tasks.map(({ hold }) => ["a", hold, "completed"]) });
     expect(command("remove", { queue, id: "a" })).toBe(false);
     expect(counts()).toMatchObject({ active: 2 });
   });
 
   test("doubles the pause with each attempt, up to an hour, and makes it longer by at most half", () => {
-    const { add, work, setTime, counts } = newQueue();
+    const { add, work, end, setTime, counts } = newQueue();
     add("a", { attempts: 6, backoffMs: hourMs / 4 });
     let nowMs = 0;
     for (const pauseMs of [hourMs / 4, hourMs / 2, hourMs, hourMs, hourMs]) {
-      work({ lease: work({ wanted: 1 }).lease, failed: [["a", "error"]] });
+      end(work({ wanted: 1 }), "failed");
       setTime(nowMs + pauseMs - 1);
       expect(counts()).toMatchObject({ delayed: 1 });
       setTime((nowMs += 1.5 * pauseMs));
@@ -78,7 +90,7 @@ describe("a queue", () => {
   });
 
   test("counts the bytes of the ids, data and errors that it still has", () => {
-    const { add, work, command } = newQueue();
+    const { add, work, end, command } = newQueue();
     const expectBytes = (count: number): void => {
       // The probe has two bytes itself.
       expect(() => add("p", { maxBytes: count + 1 })).toThrow("(maxBytes)");
@@ -86,112 +98,136 @@ describe("a queue", () => {
       command("remove", { queue, id: "p" });
     };
     for (const id of ["a", "b", "c"]) add(id, { data: "data", keepIdMs: hourMs });
-    const failed = ["b", "c"].map((id) => [id, "error"] as const);
-    work({ lease: work({ wanted: 3 }).lease, completed: ["a"], failed });
+    end(work({ wanted: 1 }), "completed");
+    end(work({ wanted: 2 }), "failed");
     expectBytes("a".length + "bdataerror".length + "cdataerror".length);
     command("retry", { queue, id: "b" });
     command("remove", { queue, id: "c" });
     expectBytes("a".length + "bdata".length);
   });
 
-  test("leaves nothing that counts towards the limits of all queues when its jobs are gone", () => {
-    const { add, work, command, timers, query } = newQueue();
-    add("done", { key: "k" });
-    add("delayed", { key: "k", delayMs: hourMs });
-    work({ lease: work({ wanted: 1 }).lease, completed: ["done"] });
-    command("remove", { queue, id: "delayed" });
-    expect([query("all"), timers()]).toEqual([queues.initial(), 0]);
+  test("leaves no row and no timer when its jobs are gone", () => {
+    const { add, work, end, command, timers, query, pass } = newQueue();
+    add("done", { key: "k", keepIdMs: hourMs });
+    add("dead", { key: "k" });
+    add("delayed", { key: "k", delayMs: 9 * hourMs });
+    for (let losses = 0; losses < 2; losses++) {
+      work({ wanted: 1 });
+      pass(hourMs);
+    }
+    end(end(work({ wanted: 1 }), "completed", { wanted: 1 }), "failed");
+    for (const id of ["dead", "delayed"]) expect(command("remove", { queue, id })).toBe(true);
+    pass(hourMs);
+    expect([query("all"), timers()]).toEqual([[], 0]);
   });
 
   test("gives a worker only as many large jobs as fit into an answer", () => {
     const { add, work } = newQueue();
     for (const id of ["a", "b"]) add(id, { data: "x".repeat(512 * 1024) });
-    const { jobs, hasWaiting } = work({ wanted: 2 });
-    expect([jobs.length, hasWaiting]).toEqual([1, true]);
+    const { tasks, hasWaiting } = work({ wanted: 2 });
+    expect([tasks.length, hasWaiting]).toEqual([1, true]);
   });
 });
 
-const idsOf = ({ jobs }: Assignment | JobPage): string[] => jobs.map(({ id }) => id);
+const idsOf = (page: Answer | JobPage): string[] => ("jobs" in page ? page.jobs : page.tasks).map(({ id }) => id);
 const upTo = (count: number): string[] => Array.from({ length: count }, (_, index) => String(index));
 
 describe("a job", () => {
   test("has another hold each time that it is taken", () => {
-    const { add, work, command } = newQueue();
+    const { add, work, end } = newQueue();
     add("a");
     const first = work({ wanted: 1 });
-    const second = work({ lease: first.lease, released: ["a"], wanted: 1 });
-    const holds = [first, second].map(({ jobs }) => command("holds", { queue, id: "a", hold: jobs[0]?.hold }));
-    expect(holds).toEqual([false, true]);
+    const second = end(first, "released", { wanted: 1 });
+    expect([first, second].map((each) => end(each, "kept").gone.length)).toEqual([1, 0]);
   });
 
   test("waits for the earlier ones with its key, also through their backoff, and keeps its own delay", () => {
-    const { add, work, command, setTime } = newQueue();
+    const { add, work, end, command, setTime } = newQueue();
     add("a", { key: "k", attempts: 2, backoffMs: 10 });
     for (const id of ["b", "c"]) add(id, { key: "k" });
     add("d", { key: "k", delayMs: 1000 });
     command("remove", { queue, id: "b" });
-    expect(idsOf(work({ lease: work({ wanted: 9 }).lease, failed: [["a", "error"]], wanted: 9 }))).toEqual([]);
+    expect(idsOf(end(work({ wanted: 9 }), "failed", { wanted: 9 }))).toEqual([]);
     setTime(100);
-    const afterDeath = work({ lease: work({ wanted: 9 }).lease, failed: [["a", "error"]], wanted: 9 });
+    const afterDeath = end(work({ wanted: 9 }), "failed", { wanted: 9 });
     expect(idsOf(afterDeath)).toEqual(["c"]);
     command("retry", { queue, id: "a" });
-    expect(idsOf(work({ lease: afterDeath.lease, completed: ["c"], wanted: 9 }))).toEqual([]);
+    expect(idsOf(end(afterDeath, "completed", { wanted: 9 }))).toEqual([]);
     setTime(1000);
     expect(idsOf(work({ wanted: 9 }))).toEqual(["d"]);
   });
 });
 
-test("a delayed job of version 1 is listed, and its timer is cancelled when it is removed", () => {
-  const cancelled: number[] = [];
-  const context = { after: () => ({ wake: () => 42 }), cancel: (timer: number) => cancelled.push(timer) } as never;
-  const old = version1.initial();
-  version1.commands.add(old, { ...defaultJobSettings, queue, id: "a", data: "x", delayMs: 5 }, context);
-  const state = queues.migrate?.(old as never, 1) ?? queues.initial();
-  expect(idsOf(queues.queries.page(state, { queue, stage: "delayed" }))).toEqual(["a"]);
-  queues.commands.remove(state, { queue, id: "a" }, context);
-  expect([cancelled, state]).toEqual([[42], queues.initial()]);
+describe("a lease", () => {
+  test("loses only a quarter of its time while the executor stands still", () => {
+    const { add, work, setTime, counts } = newQueue();
+    add("a");
+    work({ wanted: 1, timeoutMs: 4000 });
+    for (const afterMs of [0, 1000, 2000, 2999]) setTime(hourMs + afterMs);
+    expect(counts()).toMatchObject({ active: 1 });
+    setTime(hourMs + 3000);
+    expect(counts()).toMatchObject({ waiting: 1 });
+  });
+
+  test.each([
+    ["completed", { waiting: 0, active: 0, dead: 0 }],
+    ["failed", { waiting: 0, active: 0, dead: 1 }],
+    ["kept", { waiting: 0, active: 1, dead: 0 }],
+  ] as const)("that has expired lets its job be %s, unless another worker has taken that", (outcome, expected) => {
+    for (const isTaken of [false, true]) {
+      const { add, work, end, pass, counts } = newQueue();
+      add("a");
+      const late = work({ wanted: 1 });
+      pass(hourMs);
+      expect(counts()).toMatchObject({ waiting: 1 });
+      work({ wanted: Number(isTaken) });
+      expect(end(late, outcome).gone).toHaveLength(Number(isTaken));
+      expect(counts()).toMatchObject(isTaken ? { active: 1, dead: 0 } : expected);
+    }
+  });
 });
 
 describe("lost jobs", () => {
+  const timeoutMs = 12;
+
   /** `lose` takes jobs for a worker that dies. */
   function withLosses(ids: readonly string[], job?: Partial<NewJob>) {
     const machine = newQueue();
     for (const id of ids) machine.add(id, job);
-    let nowMs = 0;
-    const pass = (ms: number): unknown => machine.setTime((nowMs += ms));
-    const lose = (wanted = 100): string[] => {
-      const taken = idsOf(machine.work({ wanted, timeoutMs: 10 }));
-      pass(10);
+    const lose = (wanted = 100): Answer => {
+      const taken = machine.work({ wanted, timeoutMs });
+      machine.pass(timeoutMs);
       return taken;
     };
-    return { ...machine, pass, lose };
+    return { ...machine, lose };
   }
 
   test("all go on at once after a first loss, with all their attempts", () => {
     const { lose, work } = withLosses(upTo(50));
     lose();
-    expect(work({ wanted: 100 }).jobs).toMatchObject(upTo(50).map((id) => ({ id, attempt: 1 })));
+    expect(work({ wanted: 100 }).tasks).toMatchObject(upTo(50).map((id) => ({ id, attempt: 1 })));
   });
 
   test.each([["0"], ["19"], ["3", "4", "11"]])(
     "become dead letters only if they kill their worker: %s",
     (...killers) => {
-      const { work, pass, query } = withLosses(upTo(20));
+      const { work, end, pass, query } = withLosses(upTo(20));
       for (let round = 0; round < 40; round++) {
-        const taken = work({ wanted: 20, timeoutMs: 10 });
-        if (idsOf(taken).some((id) => killers.includes(id))) pass(10);
-        else work({ lease: taken.lease, completed: idsOf(taken) });
+        const taken = work({ wanted: 20, timeoutMs });
+        if (idsOf(taken).some((id) => killers.includes(id))) pass(timeoutMs);
+        else end(taken, "completed");
       }
       expect(query("counts", queue)).toEqual({ waiting: 0, delayed: 0, active: 0, dead: killers.length });
       expect(idsOf(query("page", { queue, stage: "dead" }) as JobPage)).toEqual(killers);
     },
   );
 
-  test("cost nothing if their worker clears them, however often", () => {
-    const { lose, work } = withLosses(["a"]);
+  test("cost nothing if their worker was only cut off, however often", () => {
+    const { lose, end } = withLosses(["a"]);
     for (let round = 0; round < 5; round++) {
-      expect(lose()).toEqual(["a"]);
-      work({ cleared: ["a"] });
+      const taken = lose();
+      expect(taken.tasks).toMatchObject([{ id: "a", attempt: 1 }]);
+      end(taken, "released");
     }
   });
 
@@ -204,46 +240,44 @@ describe("lost jobs", () => {
       const limited = work({ lease, wanted: 9 });
       expect([idsOf(limited), limited.isLimited]).toEqual([isBusy ? [] : ["suspect"], true]);
       pass(5000);
-      expect(idsOf(work({ lease: limited.lease, wanted: 9 }))).toEqual(isBusy ? ["suspect", "next"] : ["next"]);
+      expect(idsOf(work({ lease, wanted: 9 }))).toEqual(isBusy ? ["suspect", "next"] : ["next"]);
     }
   });
 });
 
 describe("a schedule", () => {
   const name = "report";
+  const every = (everyMs: number) => ({ name, rule: encodeRule({ everyMs }) });
 
   /** Its first run is planned for the time 100. */
   function newSchedule() {
     const executor = oneExecutor(schedules, builtIn);
-    executor.command("define", { name, rule: "old" });
-    executor.command("plan", { name, rule: "old", at: 0, nextAt: 100 });
+    executor.command("define", every(100));
     return executor;
   }
 
   test.each([
-    ["the same rule before it is due", 50, "old"],
-    ["another rule after it was missed", 500, "new"],
-  ])("keeps its run if an instance joins with %s", (_, nowMs, rule) => {
+    ["the same rule before it is due", 50, 100],
+    ["another rule after it was missed", 500, 70],
+  ])("keeps its run if an instance joins with %s", (_, nowMs, everyMs) => {
     const { command, setTime } = newSchedule();
     setTime(nowMs);
-    command("define", { name, rule });
+    command("define", every(everyMs));
     setTime(500);
     expect(command("start", { name, at: 100 })).toBe(true);
   });
 
-  test("follows the last rule, although an instance still plans with the one before", () => {
-    const { command, query } = newSchedule();
-    for (const rule of ["new", "newest"]) command("define", { name, rule });
-    command("plan", { name, rule: "new", at: 0, nextAt: 200 });
-    command("plan", { name, rule: "newest", at: 0, nextAt: 300 });
-    expect(query("status", name)).toEqual({ rule: "newest", stage: "planned", at: 300 });
+  test("follows the last rule", () => {
+    const { command, query, setTime } = newSchedule();
+    for (const everyMs of [200, 300]) command("define", every(everyMs));
+    setTime(299);
+    expect(query("status", name)).toEqual({ rule: every(300).rule, stage: "planned", at: 300 });
   });
 
   test("does not start a run again for an instance that asks when the next one is due", () => {
     const { command, setTime } = newSchedule();
     setTime(100);
     command("start", { name, at: 100 });
-    command("plan", { name, rule: "old", at: 100, nextAt: 200 });
     setTime(200);
     expect([100, 200].map((at) => command("start", { name, at }))).toEqual([false, true]);
   });

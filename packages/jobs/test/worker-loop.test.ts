@@ -3,6 +3,7 @@ import { readCallName } from "@synod/machines/internal";
 import { readValue as readPlainData } from "@synod/values/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
+import { queues } from "../src/machine/queues.ts";
 import { WorkerLoop } from "../src/worker/worker-loop.ts";
 
 /** A worker whose queue always has waiting jobs. The test answers its reports, and ends its jobs. */
@@ -15,7 +16,8 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
   const ends = new Map<string, () => void>();
   const checks = new Map<string, () => boolean>();
   const clock = { nowMs: 0 };
-  let tick = (): void => undefined;
+  let leases = 0;
+  const ticks = new Set<() => void>();
   const link: Link = {
     session: {
       submitCommand(encode, _decode, resolve, reject) {
@@ -28,13 +30,15 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
       },
       submitQuery: (_encode, _decode, resolve) => resolve({ answer: true } as never),
     },
-    time: { now: () => clock.nowMs, every: (_ms, run) => ((tick = run), () => undefined) },
+    time: { now: () => clock.nowMs, every: (_ms, run) => (ticks.add(run), () => void ticks.delete(run)) },
     isClosed: () => false,
     soon: (run) => run(),
     generation,
+    instance: 1,
+    randomId: () => ++leases,
   };
   const loop = new WorkerLoop(link, {
-    ...{ queue: "mails", concurrency: 2, visibilityTimeoutMs: 30_000, onError },
+    ...{ machine: queues, queue: "mails", concurrency: 2, visibilityTimeoutMs: 30_000, onError },
     start: ({ id }, _lost, ended, mayStart) => void (ends.set(id, ended), checks.set(id, mayStart)),
   });
   return {
@@ -43,74 +47,71 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
     pass(ms: number, stepMs: number): void {
       for (let left = ms; left > 0; left -= stepMs) {
         clock.nowMs += stepMs;
-        tick();
+        for (const tick of [...ticks]) tick();
       }
     },
-    answerWith: (answer: object) =>
-      sent.shift()?.resolve({ answer: { jobs: [], hasWaiting: true, ...answer } } as never),
     mayStart: (id: string) => checks.get(id)?.(),
     fail: (failure: unknown) => sent.shift()?.reject(failure),
     end: (id: string) => ends.get(id)?.(),
-    /** Returns the report that it answers. */
-    answer(lease: number, ...ids: readonly string[]): unknown {
+    /** Returns the report that it answers, with its news as text. */
+    answer(ids: readonly string[] = [], fields?: object): unknown {
       const { report, resolve } = sent.shift() ?? {};
-      const jobs = ids.map((id) => ({ id, data: "", attempt: 1 }));
-      resolve?.({ answer: { isLost: false, lease, jobs, hasWaiting: true } } as never);
-      return report;
+      if (report === undefined) return undefined;
+      const { lease, news } = Object(report);
+      const tasks = ids.map((id) => ({ id, hold: id.charCodeAt(0), data: "", attempt: 1 }));
+      resolve?.({ answer: { term: 100 + lease, gone: [], tasks, hasWaiting: true, ...fields } } as never);
+      return { ...Object(report), news: news.map(([id, , outcome]) => `${id} ${outcome}`) };
     },
   };
 }
 
-test("after a restore, a busy worker takes jobs only under a new lease, and keeps to its concurrency", () => {
+test("after a restore, a busy worker moves its jobs to a new lease, and keeps to its concurrency", () => {
   let generation = 0;
   const { answer, end } = scriptedWorker(() => generation);
-  expect(answer(7, "a", "b")).toMatchObject({ lease: 0, wanted: 2 });
+  expect(answer(["a", "b"])).toMatchObject({ lease: 1, wanted: 2 });
   end("a");
-  expect(answer(7, "c")).toMatchObject({ lease: 7, completed: ["a"], wanted: 1 });
+  expect(answer(["c"])).toMatchObject({ lease: 1, news: ["a completed"], wanted: 1 });
   // In the restored state, the lease still covers the job a.
   generation = 1;
   end("b");
-  expect(answer(8, "d")).toMatchObject({ lease: 0, wanted: 1 });
-  expect(answer(7)).toMatchObject({ lease: 7, completed: ["b"], wanted: 0 });
+  expect(answer(["d"])).toMatchObject({ lease: 2, news: ["b completed", "c kept"], wanted: 1 });
   end("c");
-  expect(answer(7)).toMatchObject({ lease: 7, completed: ["c"], wanted: 0 });
-  expect(answer(8, "e")).toMatchObject({ lease: 8, wanted: 1 });
-  expect(answer(0)).toBeUndefined();
+  expect(answer(["e"])).toMatchObject({ lease: 2, news: ["c completed"], wanted: 1 });
+  expect(answer()).toBeUndefined();
 });
 
 test("after a restore, close waits for the jobs of both leases", () => {
   let generation = 0;
   const { answer, end, loop } = scriptedWorker(() => generation);
-  answer(7, "a", "b");
+  answer(["a", "b"]);
   generation = 1;
   end("a");
-  answer(8, "c");
-  answer(7);
+  answer(["c"]);
   const closed = vi.fn();
   run(loop.close(30_000), closed, rethrow);
   end("b");
-  answer(0);
+  answer();
   expect(closed).not.toHaveBeenCalled();
   end("c");
-  expect(answer(0)).toMatchObject({ lease: 8, completed: ["c"], wanted: 0 });
+  expect(answer()).toMatchObject({ lease: 2, news: ["c completed"], wanted: 0 });
   expect(closed).toHaveBeenCalled();
 });
 
-test.each([
-  { generationAfter: 1, lostJobs: 0 },
-  { generationAfter: 0, lostJobs: 2 },
-])("a report fails with its session, in generation $generationAfter", ({ generationAfter, lostJobs }) => {
+test.each([0, 1])("a report that fails with its session is sent again, in generation %i", (generationAfter) => {
   let generation = 0;
   const errors: unknown[] = [];
-  const { answer, end, fail } = scriptedWorker(
+  const { answer, end, fail, pass } = scriptedWorker(
     () => generation,
     (error) => void errors.push(error),
   );
-  answer(7, "a", "b");
+  answer(["a", "b"]);
   end("a");
   generation = generationAfter;
   fail(new SessionExpired());
-  expect(errors.filter((error) => error instanceof JobLost)).toHaveLength(lostJobs);
+  pass(1000, 250);
+  // The first lease may cover a job that the lost answer had.
+  expect(answer()).toMatchObject({ lease: 2, news: ["a completed", "b kept"] });
+  expect(errors.filter((error) => error instanceof JobLost)).toEqual([]);
 });
 
 test("a job does not start if an earlier handler has blocked the worker beyond the visibility timeout", () => {
@@ -119,42 +120,39 @@ test("a job does not start if an earlier handler has blocked the worker beyond t
     () => 0,
     (error) => void errors.push(error),
   );
-  answer(7, "a", "b");
+  answer(["a", "b"]);
   clock.nowMs = 29_999;
   expect(mayStart("a")).toBe(true);
   clock.nowMs = 30_000;
   expect([mayStart("b"), mayStart("b")]).toEqual([false, false]);
   expect(errors).toMatchObject([{ _tag: "JobLost", id: "b" }]);
   for (const id of ["a", "b"]) end(id);
-  expect([answer(7), answer(0)]).toMatchObject([{ failed: [], released: ["b"] }, { completed: ["a"] }]);
+  expect([answer(), answer()]).toMatchObject([{ news: ["b released"] }, { news: ["a completed"] }]);
 });
 
 const ignore = (): void => undefined;
 
 test("a worker that closes without a deadline gives its running jobs back at once", () => {
   const { answer, loop } = scriptedWorker(() => 0, ignore);
-  answer(7, "a", "b");
+  answer(["a", "b"]);
   run(loop.close(0), ignore, rethrow);
-  const reports = [answer(7), answer(0)].map((report) => Object(report));
-  expect(reports.flatMap(({ released = [] }) => released)).toEqual(["a", "b"]);
+  expect([answer(), answer()].flatMap((report) => Object(report).news ?? [])).toEqual(["a released", "b released"]);
 });
 
 test.each([
-  { cause: "an outage", stepMs: 250, cleared: ["a", "b"] },
-  { cause: "a blocked process", stepMs: 40_000, cleared: [] },
-])("a worker whose lease has expired through $cause clears the jobs $cleared", ({ stepMs, cleared }) => {
-  const { answer, answerWith, end, pass } = scriptedWorker(() => 0, ignore);
-  answer(7, "a", "b");
+  { cause: "an outage", stepMs: 250, wasBlocked: false, news: ["a released", "b released"] },
+  { cause: "a blocked process", stepMs: 40_000, wasBlocked: true, news: ["a kept", "b kept"] },
+])("a worker whose lease has expired through $cause reports $news", ({ stepMs, wasBlocked, news }) => {
+  const { answer, pass } = scriptedWorker(() => 0, ignore);
+  answer(["a", "b"]);
   pass(40_000, stepMs);
-  answerWith({ isLost: true, lease: 0 });
-  end("a");
-  expect(answer(0)).toMatchObject({ lease: 0, cleared });
+  expect([answer([], { term: 7 }), answer()]).toMatchObject([{ wasBlocked }, { news }]);
 });
 
 test("a worker that must leave room for a suspect asks again only after a while", () => {
-  const { answer, answerWith, pass } = scriptedWorker(() => 0);
-  answerWith({ lease: 7, jobs: [{ id: "a" }], isLimited: true });
-  expect(answer(7)).toBeUndefined();
+  const { answer, pass } = scriptedWorker(() => 0);
+  answer(["a"], { isLimited: true });
+  expect(answer()).toBeUndefined();
   pass(500, 250);
-  expect(answer(7)).toMatchObject({ wanted: 1 });
+  expect(answer()).toMatchObject({ wanted: 1 });
 });

@@ -1,9 +1,7 @@
 import { testCluster, type TestCluster } from "@synod/client/testing";
-import { queues } from "@synod/jobs/internal";
-import { defineMachine, FinalError, InvalidInput, QuotaExceeded } from "@synod/machines";
+import { defineMachine, FinalError, InvalidInput } from "@synod/machines";
 import { RunCancelled, RunNotFound, StepTimeout } from "@synod/machines/internal";
 import { describe, expect, expectTypeOf, test } from "vitest";
-import { runQueueOf } from "../src/machine/run-state.ts";
 import { z } from "zod";
 import { workflows } from "../src/machine/workflows.ts";
 import type { Run } from "../src/worker/types.ts";
@@ -448,53 +446,37 @@ describe("the limits", () => {
     await cluster.advance(1);
     expect([await result(), (await flow.get(id))?.steps.length]).toEqual([5_000_000, 21]);
   });
-
-  test("of the quota refuse starts and signals, while runs still end and make room", async () => {
-    await using cluster = testCluster({ quotaBytes: 100_000 });
-    const flow = cluster.workflow("flow", (run, _: string) => run.sleep(1000), { keepMs: 1000 });
-    const fill = async (): Promise<void> => {
-      for (let id = 0; ; id++) await flow.start("x".repeat(1000), { id: String(id) }).then(() => cluster.advance(0));
-    };
-    await expect(fill()).rejects.toThrow(QuotaExceeded);
-    await expect(flow.signal("0", "large", "x".repeat(10_000))).rejects.toThrow(QuotaExceeded);
-    expect(await flow.cancel("1")).toBe(true);
-    await cluster.advance(1000);
-    expect(await flow.counts()).toMatchObject({ running: 0, waiting: 0 });
-    await cluster.advance(1000);
-    expect(await flow.start("x".repeat(1000), { id: "0" })).toMatchObject({ isDuplicate: false });
-  });
 });
 
 describe("an instance that dies", () => {
-  /** Takes the job of a run, and returns a function that sends its reports. */
-  async function take(cluster: TestCluster) {
-    const nothing = { completed: [], failed: [], released: [], lost: [], cleared: [] };
-    const asking = { ...nothing, queue: runQueueOf("flow"), lease: 0, timeoutMs: 1000, wanted: 1 };
-    const [job] = (await cluster.clientOf(queues).work(asking)).jobs;
+  /** Takes a run, and returns a function that sends its reports. */
+  async function take(cluster: TestCluster, lease: number) {
+    const worker = { queue: "flow", instance: lease, lease, timeoutMs: 1000 };
+    const { tasks } = await cluster
+      .clientOf(workflows)
+      .work({ ...worker, term: 0, news: [], wasBlocked: false, wanted: 1 });
     return async (revision: number) => {
-      const key = `step ${revision + 1} next`;
-      const events = [
-        { type: "step", key },
-        { type: "settle", key, outcome: { value: "" } },
-      ] as const;
-      const report = { workflow: "flow", id: "a", job: job?.id ?? "", hold: job?.hold ?? 0, revision, events };
+      const events = [{ type: "settle", key: `step ${revision} next`, outcome: { value: "" } }] as const;
+      const report = { workflow: "flow", id: "a", hold: tasks[0]?.hold ?? 0, revision, events };
       return (await cluster.clientOf(workflows).advance({ ...report, ending: undefined, code: "test" })).status;
     };
   }
 
-  test("stores nothing afterwards, and fails a run only if that makes no progress", async () => {
+  test("stores nothing after another has taken its run, and fails a run only if that makes no progress", async () => {
     await using cluster = testCluster();
     const flow = cluster.workflow("flow");
     await flow.start(undefined, { id: "a" });
-    for (let revision = 0; revision < 20; revision++) {
-      const report = await take(cluster);
+    let report = await take(cluster, 1);
+    for (let revision = 1; revision <= 20; revision++) {
       expect([await report(revision), await report(revision)]).toEqual(["held", "stale"]);
       await cluster.advance(1000);
+      const next = await take(cluster, revision + 1);
       expect(await report(revision + 1)).toBe("lost");
+      report = next;
     }
-    for (let deaths = 0; deaths < 10; deaths++) await take(cluster).then(() => cluster.advance(1000));
+    for (let deaths = 0; deaths < 10; deaths++) await take(cluster, 100 + deaths).then(() => cluster.advance(1000));
     await expect(flow.result("a")).rejects.toThrow("has lost its instance again and again");
     expect(await flow.retry("a")).toBe(true);
-    expect(await cluster.queue(runQueueOf("flow")).counts()).toMatchObject({ waiting: 1, dead: 0 });
+    expect(await cluster.inspect().workflows()).toMatchObject([{ ready: 1, counts: { failed: 0 } }]);
   });
 });

@@ -55,6 +55,12 @@ export function firstSignal(
   return signals === 0 ? undefined : tables.signals.rows([token, name]).next().value;
 }
 
+/** The keys of the waits whose signals have arrived. */
+export function answeredWaits(tables: WorkflowTables, run: Readonly<StoredRun>): string[] {
+  if ((run.signals ?? 0) === 0) return [];
+  return [...receiversOf(tables, run)].flatMap(([name, { key }]) => (firstSignal(tables, run, name) ? key : []));
+}
+
 function firstOffer(
   tables: WorkflowTables,
   run: Readonly<StoredRun>,

@@ -1,7 +1,7 @@
 /** The queries for runs. Each answer is a page, whatever the size of a run or the number of runs. */
 import { newLine, oldestWaitingMs, type TakenTask } from "@synod/jobs/internal";
 import { requireWhole } from "@synod/machines/internal";
-import { newsOf } from "./arrivals.ts";
+import { answeredWaits, newsOf } from "./arrivals.ts";
 import { sizeOfStep, type News, type OpenStep, type RunName, type RunState, type StepOutcome } from "./history.ts";
 import { outcomeOfRun } from "./lifecycle.ts";
 import { workflowLimits } from "./limits.ts";
@@ -108,12 +108,13 @@ export function pageOf(tables: WorkflowTables, run: Readonly<StoredRun>, cursor:
     position = page.end;
   }
   let sizeBytes = history.length;
+  const answered = knownRevision === undefined ? answeredWaits(tables, run) : [];
   for (const step of next === undefined ? stepsFrom(tables, run, cursor) : []) {
     if (sizeBytes >= workflowLimits.pageBytes) {
       next = { position, key: step.key, knownRevision };
       break;
     }
-    open.push(shown(step, nowMs));
+    open.push(shown(step, nowMs, answered.includes(step.key)));
     sizeBytes += sizeOfStep(step.key);
   }
   const { token, hold, revision, isCancelling = false } = run;
@@ -202,8 +203,9 @@ function summaryOf({ id, state, startedAt, endedAt, error }: Readonly<StoredRun>
 function shown(
   { key, number, startedAt, failures, lastError, at, lacksId, isListening }: StoredStep,
   nowMs: number,
+  isAnswered: boolean,
 ): OpenStep {
   const isDue = at !== undefined && at <= nowMs;
-  const isOver = isDue && !key.startsWith("step ");
+  const isOver = isAnswered || (isDue && !key.startsWith("step "));
   return { key, number, startedAt, failures, lastError, until: isDue ? undefined : at, isOver, lacksId, isListening };
 }
