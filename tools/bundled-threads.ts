@@ -13,7 +13,7 @@ const folder = join(root, "node_modules", ".synod-threads");
 
 /** Modules that start threads, and the scripts of these threads. Each module looks for its script in its own folder. */
 const scripts: ReadonlyMap<string, string> = new Map([
-  ["packages/actors/src/worker-script.ts", "packages/actors/src/worker.ts"],
+  ["packages/actors/src/worker-handle.ts", "packages/actors/src/worker.ts"],
   ["packages/actors/src/executor/executor-handle.ts", "packages/actors/src/executor/executor-thread.ts"],
   ["packages/actors/src/rows/writer-handle.ts", "packages/actors/src/rows/writer-thread.ts"],
   ["packages/node/src/threads/node-threads.ts", "packages/node/src/threads/consensus-thread.ts"],

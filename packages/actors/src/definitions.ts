@@ -3,12 +3,12 @@ import { setDefinitionLoader, variantOf } from "@synod/machines/internal";
 import type { DefinitionLoader, MachineDefinition } from "@synod/machines/internal";
 import { errorMessage, isThere } from "@synod/storage/internal";
 import { builtInMachines } from "@synod/workflows/internal";
+import { setEdition } from "@synod/transports/internal/threads";
 import { AsyncLocalStorage } from "node:async_hooks";
 import { realpathSync, statSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { isMainThread } from "node:worker_threads";
 import type { DefinitionsModule } from "./control.ts";
-import { setEdition } from "./kept-code.ts";
 import { importMachine } from "./machine-module.ts";
 import type { ProgramWatch } from "./program-watch.ts";
 

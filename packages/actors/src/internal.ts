@@ -19,7 +19,6 @@ export { roleFolder, type ClusterFolder } from "./child.ts";
 export type { SigningSettings } from "./signing.ts";
 export { rolesOfThread } from "./role-reports.ts";
 export { RunningRoles } from "./running-roles.ts";
-export { startWorker } from "./worker-script.ts";
 export { hasCode, isDiskError, lacksFiles, mayPass } from "./passing-failures.ts";
 export { guardedLogger, toStderr } from "./stderr.ts";
 export { reportRejectionsOf } from "./stray-rejections.ts";

@@ -5,7 +5,7 @@ import type { Placement } from "./placement.ts";
 import type { Plan } from "./protocols/hosted.ts";
 import type { ClusterFolder } from "./child.ts";
 import type { SigningSettings } from "./signing.ts";
-import type { SeparateThread } from "./worker-script.ts";
+import type { SeparateThread } from "./worker-handle.ts";
 import type { PathOptions } from "./wiring.ts";
 
 export interface SupervisorSettings {

@@ -10,8 +10,7 @@ import type { Endpoint } from "@synod/transports";
 import type { PathEnd } from "@synod/transports/message-port";
 import type { RoleRecovery, ThreadReport, WorkerControl, WorkerMessage, WorkerSettings } from "./control.ts";
 import { ActorError, type ThreadEnded } from "./errors.ts";
-import type { SeparateThread } from "./worker-script.ts";
-import { messageOf, WorkerHandle } from "./worker-handle.ts";
+import { messageOf, WorkerHandle, type SeparateThread } from "./worker-handle.ts";
 
 export interface ActorThread {
   /** The same object for all nodes that share a thread. */

@@ -5,15 +5,30 @@ import * as Deferred from "effect/Deferred";
 import * as Effect from "effect/Effect";
 import type { Worker } from "node:worker_threads";
 import { Bell } from "@synod/transports/internal/bell";
+import { startWorker, type Script } from "@synod/transports/internal/threads";
 import type { NodeMessage, ThreadSettings, WorkerControl, WorkerMessage } from "./control.ts";
 import { ThreadEnded } from "./errors.ts";
 import { shareHeapFlag } from "./executor/limits.ts";
 import { pause } from "./real-time.ts";
-import { startWorker, workerScript, type SeparateThread } from "./worker-script.ts";
 import { keepCausesInCalls } from "./thrown-errors.ts";
 
 /** How long a thread may take to close the storage of a node before it is killed. */
 const stopTimeoutMs = 2000;
+
+const workerScript: Script = { name: "worker", beside: import.meta.url };
+
+/** A thread of a node that runs alone in its process. */
+export interface SeparateThread {
+  readonly script: Script;
+  /** What the script needs beside the `ThreadSettings`. */
+  readonly settings: () => object;
+  /** The functions that the thread may call. */
+  readonly calls: object;
+  /** What an operator must do when the node has lost its promises. */
+  readonly remedy: string;
+  /** Called after each start of the thread. */
+  readonly started: () => void;
+}
 
 /** A node that has roles in a thread. */
 export interface NodeInThread {

@@ -2,9 +2,9 @@
 import { RowsDamaged } from "@synod/rows/internal";
 import type { RowsFailure, WriterLink, WriterTask } from "@synod/rows/internal/sqlite";
 import { errorMessage, StorageError } from "@synod/storage/internal";
+import { prepareScript, startWorker } from "@synod/transports/internal/threads";
 import { setImmediate } from "node:timers";
 import { MessageChannel, receiveMessageOnPort, type MessagePort, type Worker } from "node:worker_threads";
-import { prepareScript, startWorker } from "../worker-script.ts";
 import { failureFrom, type WriterMessage, type WriterSettings } from "./writer-channel.ts";
 
 const script = { name: "writer-thread", beside: import.meta.url };

@@ -1,6 +1,6 @@
 /** The state thread, seen from the consensus thread. It may be busy for long, so only one call of each kind waits for it. */
 import type { ThreadReport } from "@synod/actors";
-import { startWorker } from "@synod/actors/internal";
+import { startWorker } from "@synod/transports/internal/threads";
 import Comlink, { type Remote } from "comlink";
 import nodeEndpoint from "comlink/dist/esm/node-adapter.mjs";
 import { performance } from "node:perf_hooks";

@@ -1,5 +1,4 @@
 /** Starts a worker thread from a script of Synod. */
-import { errorCode } from "@synod/storage/internal";
 import { fileURLToPath } from "node:url";
 import { Worker, type WorkerOptions } from "node:worker_threads";
 import { keepScript, keptCodePrelude } from "./kept-code.ts";
@@ -17,21 +16,6 @@ export interface Script {
   readonly beside: string | undefined;
 }
 
-/** A thread of a node that runs alone in its process. */
-export interface SeparateThread {
-  readonly script: Script;
-  /** What the script needs beside the `ThreadSettings`. */
-  readonly settings: () => object;
-  /** The functions that the thread may call. */
-  readonly calls: object;
-  /** What an operator must do when the node has lost its promises. */
-  readonly remedy: string;
-  /** Called after each start of the thread. */
-  readonly started: () => void;
-}
-
-export const workerScript: Script = { name: "worker", beside: import.meta.url };
-
 /** Reads a script now, so that its threads do not depend on the disk. @throws Error when a bundler has left it out */
 export function prepareScript({ name, beside }: Script): URL {
   const missing =
@@ -42,7 +26,7 @@ export function prepareScript({ name, beside }: Script): URL {
   try {
     keepScript(url);
   } catch (cause) {
-    throw errorCode(cause) === "ENOENT" ? new Error(missing, { cause }) : cause;
+    throw Object(cause).code === "ENOENT" ? new Error(missing, { cause }) : cause;
   }
   return url;
 }
