@@ -16,6 +16,7 @@ const scripts: ReadonlyMap<string, string> = new Map([
   ["packages/actors/src/worker-handle.ts", "packages/actors/src/worker.ts"],
   ["packages/actors/src/executor/executor-handle.ts", "packages/actors/src/executor/executor-thread.ts"],
   ["packages/actors/src/rows/writer-handle.ts", "packages/actors/src/rows/writer-thread.ts"],
+  ["packages/client/src/remote/stand-in.ts", "packages/client/src/remote/stand-in-thread.ts"],
   ["packages/node/src/threads/node-threads.ts", "packages/node/src/threads/consensus-thread.ts"],
   ["packages/node/src/threads/state-handle.ts", "packages/node/src/threads/state-thread.ts"],
   ["packages/signatures/src/pool.ts", "packages/signatures/src/pool-thread.ts"],

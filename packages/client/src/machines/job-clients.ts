@@ -16,25 +16,23 @@ export interface JobConnection extends Pick<Connection, "time" | "generation" | 
   readonly session: { stayAtLeader(): Link["session"] };
 }
 
+type Overrides = Partial<Pick<Link, "leaseMs" | "abortMs" | "soon" | "keepAlive">>;
+
 /** After their last steps, a cluster that closes waits this long for its runs to be handed over. Otherwise their leases expire. */
 const handOverMs = 1000;
 
 const randomId = (): number => Math.floor(Math.random() * 2 ** 52);
 /** Stands for this process. */
-const instance = randomId();
+export const instance = randomId();
 
 export class JobClients {
   readonly #machines: MachineClients;
   readonly #connect: () => JobConnection;
-  readonly #overrides: Partial<Pick<Link, "leaseMs" | "abortMs" | "soon">>;
+  readonly #overrides: Overrides;
   readonly #runners = new Set<WorkflowRunner>();
   #link: Link | undefined;
 
-  constructor(
-    machines: MachineClients,
-    connect: () => JobConnection,
-    overrides: Partial<Pick<Link, "leaseMs" | "abortMs" | "soon">> = {},
-  ) {
+  constructor(machines: MachineClients, connect: () => JobConnection, overrides: Overrides = {}) {
     this.#machines = machines;
     this.#connect = connect;
     this.#overrides = overrides;

@@ -25,6 +25,7 @@ import { readNothing } from "./empty-read.ts";
 import { NotAnswered, Unreachable } from "./errors.ts";
 import { whileCopying, type JoiningOptions } from "./joining.ts";
 import type { ClientNetwork, NetworkSettings } from "./network.ts";
+import { StandIn } from "./stand-in.ts";
 
 export interface ConnectOptions {
   /** `HOST:PORT` of some nodes. One that answers is enough. It names the others, and the client must reach them, too. */
@@ -104,7 +105,10 @@ export class RemoteCluster implements AsyncDisposable {
   /** The progress of the readers in this process. Senders of many messages wait for them. */
   readonly #messages = new MessageMemory(0);
   readonly #machines = new MachineClients(() => this.#connection());
-  readonly #jobs = new JobClients(this.#machines, () => this.#connection());
+  readonly #standIn = new StandIn(() => this.#network.settingsForThread);
+  readonly #jobs = new JobClients(this.#machines, () => this.#workerConnection(), {
+    keepAlive: this.#standIn.keepAlive,
+  });
   readonly #inspector = new Inspector(this.#machines, {
     connect: () => this.#connection(),
     status: () => this.status(),
@@ -320,6 +324,7 @@ export class RemoteCluster implements AsyncDisposable {
   #closeClients(): Promise<void> {
     if (this.#closed === undefined) {
       this.#closed = Promise.withResolvers();
+      this.#standIn.close();
       for (const client of [...this.#clients]) client.close();
       this.#endIfEmpty();
     }
@@ -363,6 +368,11 @@ export class RemoteCluster implements AsyncDisposable {
     const generation = () => this.#network.generation;
     const options = { access, commandRefusal, administrationRefusal, learner, replica, generation };
     return this.#join((place) => new Connection({ ...options, ...place }));
+  }
+
+  #workerConnection(): Connection {
+    this.#standIn.prepare();
+    return this.#connection();
   }
 
   #join<Client extends RemoteClient>(newClient: (place: ClientPlace) => Client): Client {

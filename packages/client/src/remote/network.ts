@@ -2,7 +2,7 @@
  * Connects a process to the nodes of a cluster on other hosts, with one connection for each node, which all clients of
  * the process share. Any node can report the addresses of the others.
  */
-import { whenLate, Overloaded } from "@synod/calls/internal";
+import { defaultDeadlineMs, whenLate, Overloaded } from "@synod/calls/internal";
 import { Host } from "@synod/driver";
 import { readRevokedKeys } from "@synod/node-state/internal";
 import { addressOf, limits, nodeOf, type Access, type Layout } from "@synod/protocol";
@@ -53,6 +53,9 @@ export interface NetworkSettings {
   readonly cluster?: string | undefined;
   /** The only generation of the cluster to use. By default it is that of `local`, or else the latest that a node names. */
   readonly generation?: number | undefined;
+  /** What another connection has learned already: the messages of the cluster's protocol, and the keys that were revoked. */
+  readonly layout?: readonly Layout[] | undefined;
+  readonly revokedKeys?: readonly string[] | undefined;
 }
 
 /** After one node has answered, the client waits this many milliseconds for the others to answer or fail. One of them is the leader. */
@@ -70,6 +73,7 @@ export class ClientNetwork {
   readonly #congestion = new Congestion(() => performance.now());
   readonly #failures = new Map<string, Error>();
   readonly #refusal = new RefusalWarning();
+  readonly #revokedKeys = new Set<string>();
   readonly #firstNumber = drawClientNumbers(Math.random);
   #host: ClientHost<{ readonly kind: string }> | undefined;
   #layout: readonly Layout[] = [];
@@ -135,6 +139,7 @@ export class ClientNetwork {
         },
       },
     });
+    this.#revoke(settings.revokedKeys ?? []);
     this.nodes = new KnownNodes(this.#transport, (node) => this.#gate.known?.access.witnesses?.includes(node) === true);
     this.questions = new Questions(
       (node, text) => this.#transport.say(endpointOfNode(node), text),
@@ -165,6 +170,23 @@ export class ClientNetwork {
 
   get generation(): number | undefined {
     return this.#gate.generation;
+  }
+
+  /** Plain data, with which another thread reaches the same cluster, with the present addresses and keys. */
+  get settingsForThread(): NetworkSettings {
+    const { nodes } = this;
+    const { tls } = this.#transport;
+    const addresses = [...nodes.addresses].flatMap(([node, address]) => (nodes.hasLeft(node) ? [] : [address]));
+    return {
+      endpoints: [...new Set([...this.#settings.endpoints, ...addresses])],
+      tls: tls && plainKeysOf(tls),
+      token: this.#settings.token,
+      deadlineMs: defaultDeadlineMs,
+      cluster: this.cluster.cluster,
+      generation: this.generation,
+      layout: this.#layout,
+      revokedKeys: [...this.#revokedKeys],
+    };
   }
 
   /** Whether the protocol has messages of a kind. */
@@ -258,7 +280,7 @@ export class ClientNetwork {
       throw new Unreachable({ message: showFailures(this.#settings.endpoints, this.#failures), cause });
     }
     if (this.#taken || this.#gate.known === undefined) return false;
-    this.#layout = await loadLayout(this.#gate.known.protocol);
+    this.#layout = this.#settings.layout ?? (await loadLayout(this.#gate.known.protocol));
     this.#host = new Host({
       transport: this.#transport,
       codec: newCodec(this.#layout),
@@ -310,8 +332,13 @@ export class ClientNetwork {
     const said = readObject(text);
     const { nodes, revoked } = said;
     if (nodes !== undefined) this.nodes.learn(said);
-    else if (revoked !== undefined) this.#transport.revoke(readRevokedKeys(revoked).map(({ key }) => key));
+    else if (revoked !== undefined) this.#revoke(readRevokedKeys(revoked).map(({ key }) => key));
     else this.questions.hear(node, said);
+  }
+
+  #revoke(keys: readonly string[]): void {
+    for (const key of keys) this.#revokedKeys.add(key);
+    this.#transport.revoke(keys);
   }
 }
 
@@ -319,6 +346,12 @@ export class ClientNetwork {
 function requireAuthority(tls: TlsKeys | undefined): void {
   if (typeof tls?.authority === "string" && !/CERTIFICATE-----\s/.test(tls.authority))
     throw new Error("the authority contains no certificate; pass the contents of its file, read as UTF-8");
+}
+
+/** Programs without types pass the Buffers of files, which would reach another thread as mere bytes. */
+function plainKeysOf({ authority, certificate, key, crl }: TlsKeys): TlsKeys {
+  const plain = <Part>(part: Part): Part | string => (Buffer.isBuffer(part) ? part.toString() : part);
+  return { authority: plain(authority), certificate: plain(certificate), key: plain(key), crl: plain(crl) };
 }
 
 /** Invalid keys are noticed when they are first parsed. @throws Unreachable */
