@@ -76,7 +76,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The store has refused a write because of its quota, and still has no room for it.
-          action: Delete keys, jobs or data of machines, or raise quotaBytes on each node and restart them one by one.
+          action: Delete keys or data of machines, or raise quotaBytes on each node and restart them one by one.
 
       - alert: SynodMigrationFailed
         expr: synod_machine_migration_failed == 1
@@ -100,22 +100,22 @@ groups:
         expr: max by (job) (synod_store_bytes / synod_store_quota_bytes) >= 0.8
         labels: { severity: warning }
         annotations:
-          summary: The store, machines and jobs have 80 % of the quota.
-          action: Delete keys, jobs or data of machines, or raise quotaBytes on each node and restart them one by one.
+          summary: The store and machines have 80 % of the quota.
+          action: Delete keys or data of machines, or raise quotaBytes on each node and restart them one by one.
 
       - alert: SynodMachinesNearlyFull
         expr: max by (job) (synod_machine_bytes / synod_machine_limit_bytes) >= 0.8
         labels: { severity: warning }
         annotations:
-          summary: Machines and jobs have 80 % of what the executor's heap allows. At 100 %, commands that add data are refused.
-          action: Remove jobs or data of machines, or give each node more memory or a higher --max-old-space-size, and restart them one by one.
+          summary: Machines have 80 % of what the executor's heap allows. At 100 %, commands that add data are refused.
+          action: Remove data of machines, or give each node more memory or a higher --max-old-space-size, and restart them one by one.
 
       - alert: SynodRowsNearlyFull
         expr: max by (job) (synod_row_bytes / synod_row_limit_bytes) >= 0.8
         labels: { severity: warning }
         annotations:
-          summary: The tables have 80 % of their limit. At 100 %, commands that add rows are refused.
-          action: Delete rows, or enlarge the disks or rowLimitBytes, and restart the nodes one by one.
+          summary: Tables, jobs and runs have 80 % of their limit. At 100 %, new ones are refused.
+          action: Delete rows or jobs, or lower keepMs. Or enlarge the disks or rowLimitBytes, and restart the nodes one by one.
 
       - alert: SynodCallAborted
         # A series begins when a node takes the lead, and increase misses what it had at its first scrape.

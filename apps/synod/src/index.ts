@@ -82,7 +82,7 @@ export type { Inspector } from "@synod/client";
 export type { MachineSummary } from "@synod/executor/internal";
 export type { QueueSummary, ScheduleSummary } from "@synod/jobs/internal";
 export type { WorkflowSummary } from "@synod/workflows/internal";
-export type { LockSummary, LockClient, RowsOptions, StateOptions } from "@synod/client";
+export type { LockSummary, LockClient, RowsOptions, SchedulesOptions, StateOptions } from "@synod/client";
 export type { StatePage, StateEntry, StateKey } from "@synod/executor/internal";
 export type { ValueKind, ValueSummary } from "@synod/executor/internal";
 

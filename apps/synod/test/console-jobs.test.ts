@@ -1,6 +1,6 @@
 import { testCluster } from "@synod/client/testing";
 import { expect, test } from "vitest";
-import { jobsView } from "../src/console/jobs.ts";
+import { jobsView, schedulesView } from "../src/console/jobs.ts";
 import { Asked } from "../src/console/request.ts";
 
 test("a page of jobs begins where the last has ended, whatever has become of the jobs before", async () => {
@@ -20,4 +20,17 @@ test("a page of jobs begins where the last has ended, whatever has become of the
   }
   expect(rows.map(({ id }) => id)).toEqual(ids);
   await expect(page({ from: "50" })).rejects.toThrow("from: expected");
+});
+
+test("schedules come in pages, from any name on", async () => {
+  await using cluster = testCluster();
+  const inspector = cluster.inspect();
+  const billing = cluster.workflow("billing");
+  const names = Array.from({ length: 300 }, (_, index) => `tenant/${1000 + index}`);
+  await Promise.all(names.map((name) => cluster.schedule(name, { everyMs: 60_000 }, billing)));
+  const { rows, next } = await schedulesView(inspector, new Asked([["from", "tenant/11"]], {}));
+  expect([rows.length, rows[0], next]).toMatchObject([50, { name: "tenant/1100", workflow: "billing" }, "tenant/1150"]);
+  expect((await inspector.schedules()).map(({ name }) => name)).toEqual(names);
+  expect((await inspector.schedules({ from: "tenant/1010", limit: 260 })).at(-1)?.name).toBe("tenant/1269");
+  await expect(inspector.schedules({ limit: 0 })).rejects.toThrow("limit: expected");
 });

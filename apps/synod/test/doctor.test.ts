@@ -277,7 +277,15 @@ test("a node that runs without its acceptor needs a repair and no start, and lea
 const queue = { name: "mail", waiting: 1, delayed: 0, active: 0, dead: 0, oldestWaitingMs: 599_000 };
 const counts = { running: 1, waiting: 1, paused: 0, completed: 1, failed: 0, cancelled: 1 };
 const machine = { name: "shop", sizeBytes: 9, calls: 9, callMs: 9, aborts: 1, abortedAgoMs: 901_000, tables: [] };
-const figures = { epoch: 1, machines: [machine], queues: [queue], workflows: [{ name: "order", counts }] };
+const workflow = { name: "order", counts, ready: 1, active: 0, oldestWaitingMs: 599_000 };
+const schedule = { name: "nightly", workflow: undefined, oldestWaitingMs: 599_000 };
+const figures = {
+  epoch: 1,
+  machines: [machine],
+  queues: [queue],
+  workflows: [workflow],
+  unservedSchedules: [schedule],
+};
 const executor = { heapBytes: 89, heapLimitBytes: 100, runningMs: 4000, failedBegins: [], figures };
 
 function withIndex(duplicates: number, obstacle?: string) {
@@ -296,17 +304,22 @@ test.each<readonly [readonly string[], Partial<NodeStatus["executor"]>]>([
   [["critical index"], withIndex(0, "a row fails")],
   [["warning index"], withIndex(1)],
   [["warning old-job"], { figures: { ...figures, queues: [{ ...queue, oldestWaitingMs: 600_000 }] } }],
+  [["warning old-job"], { figures: { ...figures, workflows: [{ ...workflow, oldestWaitingMs: 600_000 }] } }],
+  [
+    ["warning unserved-schedule"],
+    { figures: { ...figures, unservedSchedules: [{ ...schedule, oldestWaitingMs: 600_000 }] } },
+  ],
   [
     ["warning dead-letters"],
     { figures: { ...figures, queues: ["a", "b"].map((name) => ({ ...queue, name, dead: 1 })) } },
   ],
   [
     ["warning paused-runs"],
-    { figures: { ...figures, workflows: [{ name: "order", counts: { ...counts, paused: 1 } }] } },
+    { figures: { ...figures, workflows: [{ ...workflow, counts: { ...counts, paused: 1 } }] } },
   ],
   [
     ["warning failed-runs"],
-    { figures: { ...figures, workflows: [{ name: "order", counts: { ...counts, failed: 1 } }] } },
+    { figures: { ...figures, workflows: [{ ...workflow, counts: { ...counts, failed: 1 } }] } },
   ],
 ])("the report of an executor gives %j", (problems, differences) => {
   expect(found(third({ executor: { ...executor, ...differences } }))).toEqual(problems);

@@ -103,7 +103,7 @@ test("with only the commands, one can find why an order of the shop is stuck, an
   const shop = await Shop.open();
   shop.refused.add("ship/ada");
   for (const path of ["order/ada/1", "order/bob/2", "order/cy/3", "confirm/ada"]) await shop.post(path);
-  await printing("runs workflows", /^checkout +0 +2 +0 +0 +1 +0$/m);
+  await printing("runs workflows", /^checkout +0 +2 +0 +0 +1 +0 +-$/m);
 
   expect((await synod("runs list checkout --state failed")).stdout).toMatch(/^ada +failed .* the card was declined$/m);
   const failed = await printing(
@@ -116,7 +116,7 @@ test("with only the commands, one can find why an order of the shop is stuck, an
   expect(await follow(failed)).toEqual(ok);
 
   expect(await follow(await printing("runs show checkout bob", /signal confirmed +waits until /))).toEqual(ok);
-  await printing("runs workflows", /^checkout +0 +1 +0 +2 +0 +0$/m);
+  await printing("runs workflows", /^checkout +0 +1 +0 +2 +0 +0 +-$/m);
 
   shop.nameCharge("pay");
   await shop.post("confirm/cy");
@@ -125,7 +125,7 @@ test("with only the commands, one can find why an order of the shop is stuck, an
   shop.nameCharge("charge");
   // Its timer may have tried it already.
   await follow(paused);
-  await printing("runs workflows", /^checkout +0 +0 +0 +3 +0 +0$/m);
+  await printing("runs workflows", /^checkout +0 +0 +0 +3 +0 +0 +-$/m);
   expect(await valueOf("runs list checkout --limit 2")).toMatchObject({
     runs: [{ id: "cy" }, { id: "bob" }],
     hasMore: true,
@@ -150,6 +150,11 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
   store.lock("cleaner", { holder: "bob" }).catch(() => undefined);
   await printing("locks", /^cleaner +lock .* bob\nuploads +semaphore of 3 +ada +-$/m);
   await printing("schedules", /^nightly.*0 3 \* \* \*.* at \d/m);
+  await cluster.schedule("yearly", { cron: "0 0 29 2 *" }, cluster.workflow("billing"));
+  expect((await follow(await printing("schedules --limit 1", /^nightly.*\n\(more/m))).stdout).toMatch(
+    /\nyearly .* billing +at .*\n$/,
+  );
+  expect(JSON.parse((await synod("schedules --limit 1 --json")).stdout)).toMatchObject({ value: [{}], next: "yearly" });
   await printing("runs show checkout ada", /It waits for a signal/);
 
   expect((await synod("machines list")).stdout).toMatch(/^seats +1 .* hold, release, taken\n[^]*^executor: node 1\n$/m);
@@ -178,16 +183,18 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
 
   const refusals: readonly (readonly [line: string, code: number, message: string])[] = [
     ["machines state seat 0", 2, "there is no machine seat; did you mean seats?"],
-    ["machines state synod/queues byName mail jobs", 2, "has no key mail; did you mean mails?"],
+    ["machines state seats 7 x", 2, "has no key 7"],
     ["machines rows shp orders", 2, "there is no machine shp; did you mean shop?"],
     ["machines rows shop order", 2, "has no table order; did you mean orders?"],
     ["machines rows shop orders --after nonsense", 1, "after: expected the next of a page"],
     ["machines call seats hodl", 2, "has no command or query hodl; did you mean hold?"],
     ["machines call seats hold A1", 1, "INPUT: expected JSON"],
-    ["machines call synod/queues expire {}", 1, "synod/queues is built in"],
+    ["machines call synod/queues alarm {}", 1, "synod/queues is built in"],
     ["jobs list mail", 2, "did you mean mails?"],
     ["jobs retry mails frist", 2, "has no job frist; did you mean first?"],
-    ["jobs remove synod/workflows/checkout x", 2, "there is no queue"],
+    ["jobs remove mail first", 2, "did you mean mails?"],
+    ["jobs remove synod/workflows/checkout x", 1, "are reserved"],
+    ["schedules remove yerly", 2, "there is no schedule yerly; did you mean yearly?"],
     ["runs list chekout", 2, "did you mean checkout?"],
     ["runs cancel checkout adaa", 2, "has no run adaa; did you mean ada?"],
     ["runs signal checkout ada confirmd", 2, "did you mean confirmed?"],
@@ -205,6 +212,7 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
   for (const line of [
     "jobs retry mails first",
     "jobs remove mails first",
+    "schedules remove yearly",
     "runs signal checkout ada later 1 --early",
     "runs cancel checkout ada",
   ])
@@ -212,6 +220,7 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
   await printing("runs show checkout ada", /^state +cancelled$[^]* step refund .* completed\n.* call seats.release /m);
   expect(await valueOf("machines call seats taken")).toEqual([evil]);
   await printing("jobs queues", /no queue has jobs/);
+  expect(await valueOf("schedules")).toHaveLength(1);
 
   // No instance works on this run, so its clean-up never begins.
   const orphans = cluster.workflow("orphans", (run) => run.waitFor("go"));

@@ -42,7 +42,7 @@ export interface Views {
   readonly workflows: { readonly workflows: readonly WorkflowSummary[] };
   readonly runs: Page<RunSummary> & { readonly counts: RunCounts };
   readonly run: { readonly run?: RunDetails | undefined };
-  readonly schedules: { readonly schedules: readonly ScheduleSummary[] };
+  readonly schedules: Page<ScheduleSummary>;
   readonly locks: { readonly locks: readonly LockSummary[] };
 }
 

@@ -82,7 +82,14 @@ export type { WorkflowOptions } from "@synod/workflows/internal/worker";
 export type { RunStatus, StartOptions, StepStatus, Workflow, WorkflowOf } from "@synod/workflows/internal/worker";
 export type { RunState, RunSummary, StepKind } from "@synod/workflows/internal";
 export { RunCancelled, RunNotFound, StepTimeout } from "@synod/machines/internal";
-export type { Inspector, LockClient, LockSummary, RowsOptions, StateOptions } from "./inspection/inspector.ts";
+export type {
+  Inspector,
+  LockClient,
+  LockSummary,
+  RowsOptions,
+  SchedulesOptions,
+  StateOptions,
+} from "./inspection/inspector.ts";
 export type { MachineSummary } from "@synod/executor/internal";
 export type { QueueSummary, ScheduleSummary } from "@synod/jobs/internal";
 export type { WorkflowSummary } from "@synod/workflows/internal";

@@ -26,7 +26,14 @@ import {
   MachineClients,
 } from "@synod/client/internal";
 import type { AttachedClient, ChangeMade, ClientPlace, ClusterStatus, MachineCodec } from "@synod/client/internal";
-import type { Queue, QueueOptions, Schedule, ScheduleHandler, ScheduleOptions } from "@synod/jobs/internal/worker";
+import type {
+  Queue,
+  QueueOptions,
+  Schedule,
+  ScheduleHandler,
+  ScheduleInput,
+  ScheduleOptions,
+} from "@synod/jobs/internal/worker";
 import { inProgramOnly, type MachineDefinition } from "@synod/machines/internal";
 import type { Access, Change, NodeRole, Service } from "@synod/protocol/internal";
 import { StorageError } from "@synod/storage";
@@ -229,13 +236,17 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Runs a handler, or starts a workflow, at the times of a cron expression or an interval. Each run starts on one of the instances that have
-   * called this with the same name. Runs that were missed become one run.
+   * Runs a handler, or starts a workflow, at the times of a cron expression or an interval. A handler runs on one of the instances that have
+   * called this with the same name. The schedule of a workflow goes on until it is removed. Runs that were missed become one run.
    *
    * @example
    * await using report = await cluster.schedule("report", { cron: "0 3 * * *" }, () => sendReport());
    */
-  schedule(name: string, options: ScheduleOptions, handler: ScheduleHandler): Promise<Schedule> {
+  schedule<Input = never>(
+    name: string,
+    options: ScheduleOptions & NoInfer<ScheduleInput<Input>>,
+    handler: ScheduleHandler<Input>,
+  ): Promise<Schedule> {
     return this.#jobs.schedule(name, options, handler);
   }
 

@@ -82,11 +82,11 @@ export interface ClusterOptions {
   /** The size of a log file in bytes; 8 MiB by default. */
   readonly segmentBytes?: number | undefined;
   /**
-   * The limit for the size of the store, machines and jobs together, from 1 MiB to 8 GiB, for `multi` and `cheap`. By default 2 GiB, or a quarter of each
+   * The limit for the size of the store and machines together, from 1 MiB to 8 GiB, for `multi` and `cheap`. By default 2 GiB, or a quarter of each
    * node's share of the memory if that is less.
    */
   readonly quotaBytes?: number | undefined;
-  /** The limit for the size of all tables, at least 1 MiB. By default a quarter of each node's share of the room on the disk. */
+  /** The limit for the size of all tables, jobs and runs, at least 1 MiB. By default a quarter of each node's share of the room on the disk. */
   readonly rowLimitBytes?: number | undefined;
   /**
    * Receives notices as sentences, for example that a thread ended or a disk failed. By default they are printed to

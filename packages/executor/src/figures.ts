@@ -32,10 +32,11 @@ export function machineFigures(
 
 /** What the built-in machines say about their tables, in one object. */
 export function builtInFigures(machines: Machines, nowMs: number): object {
-  const parts = Array.from(machines.builtIn, ([machine, each]) => {
+  const all = {};
+  for (const [machine, each] of machines.builtIn) {
     const tables = machines.find({ machine, version: 0 })?.tables;
-    if (tables === undefined) return each.figures?.(undefined, nowMs);
-    return new TableCall(tables, false).run({}, (state) => each.figures?.(state, nowMs));
-  });
-  return Object.assign({}, ...parts);
+    const figuresOf = (state: object | undefined): object | undefined => each.figures?.(state, nowMs, all);
+    Object.assign(all, tables === undefined ? figuresOf(undefined) : new TableCall(tables, false).run({}, figuresOf));
+  }
+  return all;
 }

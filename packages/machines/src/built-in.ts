@@ -15,8 +15,8 @@ export interface BuiltInMachine<Figures = object> {
   readonly newWork: ReadonlySet<string>;
   /** What its callers get in place of `QuotaExceeded`. */
   readonly quotaError?: new (message: string) => Error;
-  /** @param tables undefined until this version has begun */
-  figures?(tables: object | undefined, nowMs: number): Partial<Figures>;
+  /** @param tables undefined until this version has begun. @param earlier the figures of the machines before it in the list */
+  figures?(tables: object | undefined, nowMs: number, earlier: object): Partial<Figures>;
   /** Returns the call of its own command that keeps a failed timer of any machine, and a notice for the node's log. */
   readonly keepFailedTimer?: (timer: FailedTimer) => {
     readonly command: string;

@@ -1,3 +1,4 @@
+import { encodeRule, schedules } from "@synod/jobs/internal";
 import { defineMachine } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { oneExecutor } from "../../executor/test/one-executor.ts";
@@ -54,4 +55,21 @@ test("the time of each call is counted once", () => {
   command("slow");
   command("slow");
   expect([callMs(), callMs()]).toEqual([14, 0]);
+});
+
+test("of the schedules that no instance serves, the figures name a few, beginning with the longest wait", () => {
+  const { command, setTime, takeFigures } = oneExecutor(schedules, builtInMachines);
+  const define = (name: string, everyMs: number, workflow?: string) =>
+    command("define", { name, rule: encodeRule({ everyMs }), workflow });
+  define("later", 9000);
+  define("report", 2000);
+  define("yearly", 9000, "audit");
+  for (const name of names) define(name, 1000, "billing");
+  expect(takeFigures()?.unservedSchedules).toEqual([]);
+  setTime(1000);
+  setTime(5000);
+  const { unservedSchedules: found = [] } = takeFigures() ?? {};
+  expect(found).toHaveLength(11);
+  expect(found[0]).toEqual({ name: "n0", workflow: "billing", oldestWaitingMs: 4000 });
+  expect(found.at(-1)).toEqual({ name: "report", workflow: undefined, oldestWaitingMs: 3000 });
 });

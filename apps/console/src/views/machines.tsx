@@ -1,3 +1,4 @@
+import type { Views } from "@synod/cli/console-api";
 import type { JSX } from "preact";
 import { linkTo, type Parameters } from "../address.ts";
 import { Live } from "../live.tsx";
@@ -16,27 +17,33 @@ export function Machines(): JSX.Element {
           <>
             {executorNode > 0 && <p class="quiet">Node {executorNode} runs their commands.</p>}
             <Table
-              rows={machines.toSorted((one, other) => Number(one.isBuiltIn) - Number(other.isBuiltIn))}
+              rows={builtInLast(machines)}
               keyOf={({ name }) => name}
               columns={{
-                Machine: ({ name, isBuiltIn }) => (
-                  <>
-                    <a href={linkTo("state", { machine: name })}>{name}</a>{" "}
-                    {isBuiltIn && <span class="badge">built in</span>}
-                  </>
-                ),
+                Machine: ({ name, isBuiltIn }) =>
+                  isBuiltIn ? (
+                    <>
+                      {name} <span class="badge">built in</span>
+                    </>
+                  ) : (
+                    <a href={linkTo("state", { machine: name })}>{name}</a>
+                  ),
                 Version: ({ version }) => version,
-                Size: ({ sizeBytes }) => showBytes(sizeBytes),
+                Size: ({ sizeBytes, isBuiltIn }) => !isBuiltIn && showBytes(sizeBytes),
                 Timers: ({ timers }) => showCount(timers),
               }}
               empty="There are no machines."
             />
-            <Tables machines={machines} />
+            <Tables machines={builtInLast(machines)} />
           </>
         )}
       </Live>
     </>
   );
+}
+
+function builtInLast(machines: Views["machines"]["machines"]): Views["machines"]["machines"] {
+  return machines.toSorted((one, other) => Number(one.isBuiltIn) - Number(other.isBuiltIn));
 }
 
 export function State({ parameters }: { readonly parameters: Parameters }): JSX.Element {

@@ -1,25 +1,33 @@
 import type { ScheduleSummary } from "@synod/jobs/internal";
 import type { JSX } from "preact";
+import { linkTo, type Parameters } from "../address.ts";
 import { Live } from "../live.tsx";
-import { Heading, Table } from "../parts.tsx";
+import { Heading, Pages, Search, Table } from "../parts.tsx";
 import { showDue, showDuration, showTime } from "../words.ts";
 
-export function Schedules(): JSX.Element {
+export function Schedules({ parameters }: { readonly parameters: Parameters }): JSX.Element {
   return (
     <>
-      <Heading title="Schedules" />
-      <Live view="schedules">
-        {({ schedules }) => (
-          <Table
-            rows={schedules}
-            keyOf={({ name }) => name}
-            columns={{
-              Schedule: ({ name }) => name,
-              Rule: ({ rule }) => showRule(JSON.parse(rule)),
-              "Next run": showNext,
-            }}
-            empty="There are no schedules."
-          />
+      <Heading title="Schedules">
+        <Search label="Begin at this name" linkOf={(from) => linkTo("schedules", { from: from || undefined })} />
+      </Heading>
+      <Live view="schedules" parameters={parameters}>
+        {({ rows, next }) => (
+          <>
+            <Table
+              rows={rows}
+              keyOf={({ name }) => name}
+              columns={{
+                Schedule: ({ name }) => name,
+                Rule: ({ rule }) => showRule(JSON.parse(rule)),
+                Workflow: ({ workflow }) =>
+                  workflow !== undefined && <a href={linkTo("runs", { workflow })}>{workflow}</a>,
+                "Next run": showNext,
+              }}
+              empty="There are no schedules here."
+            />
+            <Pages next={next} />
+          </>
         )}
       </Live>
     </>

@@ -6,7 +6,9 @@ import { Badge, Heading, Pages, Search, Table, Value } from "../parts.tsx";
 import { counted, showCount } from "../words.ts";
 
 export function Tables({ machines }: Pick<Views["machines"], "machines">): JSX.Element | null {
-  const all = machines.flatMap(({ name: machine, tables }) => tables.map((table) => ({ ...table, machine })));
+  const all = machines.flatMap(({ name: machine, tables, isBuiltIn }) =>
+    tables.filter(({ rows }) => !isBuiltIn || rows > 0).map((table) => ({ ...table, machine })),
+  );
   if (all.length === 0) return null;
   return (
     <section>

@@ -28,6 +28,7 @@ export function Workflows(): JSX.Element {
               Failed: countOf("failed"),
               Completed: countOf("completed"),
               Cancelled: countOf("cancelled"),
+              "Oldest wait": ({ oldestWaitingMs }) => oldestWaitingMs !== undefined && showDuration(oldestWaitingMs),
             }}
             empty="No workflow has been defined or started."
           />

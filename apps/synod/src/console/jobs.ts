@@ -1,5 +1,6 @@
-/** The views of the jobs of a queue. */
+/** The views of the jobs of a queue, and of the schedules. */
 import type { JobRow, Views } from "@synod/cli/console-api";
+import type { Inspector } from "@synod/client";
 import { queues } from "@synod/jobs/internal";
 import { type JobState, type Queue, infoOf, jobPages } from "@synod/jobs/internal/worker";
 import { BadRequest, pageRows, type Asked } from "./request.ts";
@@ -33,4 +34,9 @@ function startOf(asked: Asked): { readonly stage: string; readonly position: rea
 export async function jobView(queue: Queue<unknown>, asked: Asked): Promise<Views["job"]> {
   const job = await queue.job(asked.text("id"), asked.options);
   return { job: job === undefined || job.state === "completed" ? job : { ...job, data: showWhole(job.data) } };
+}
+
+export async function schedulesView(inspector: Inspector, asked: Asked): Promise<Views["schedules"]> {
+  const read = await inspector.schedules({ from: asked.optional("from"), limit: pageRows + 1, ...asked.options });
+  return { rows: read.slice(0, pageRows), next: read[pageRows]?.name };
 }

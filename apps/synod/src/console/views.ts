@@ -1,6 +1,6 @@
 /** All that the console can read. */
 import type { Views } from "@synod/cli/console-api";
-import { jobsView, jobView } from "./jobs.ts";
+import { jobsView, jobView, schedulesView } from "./jobs.ts";
 import { keysView, keyView } from "./keys.ts";
 import { nodesView } from "./nodes.ts";
 import type { Asked } from "./request.ts";
@@ -31,7 +31,7 @@ export function viewsOf(source: Source): { readonly [View in keyof Views]: (aske
     workflows: async ({ options }) => ({ workflows: await inspector.workflows(options) }),
     runs: (asked) => runsView(cluster.workflow(asked.text("workflow")), asked),
     run: (asked) => runView(cluster.workflow(asked.text("workflow")), asked),
-    schedules: async ({ options }) => ({ schedules: await inspector.schedules(options) }),
+    schedules: (asked) => schedulesView(inspector, asked),
     locks: async ({ options }) => ({ locks: await inspector.locks(options) }),
   };
 }

@@ -46,13 +46,13 @@ function* quotaProblems({ store }: Findings): Generator<Problem> {
   const { sizeBytes, quotaBytes } = store;
   const isFull = store.isFull || sizeBytes >= fullShare * quotaBytes;
   if (!isFull && sizeBytes < quotaShare * quotaBytes) return;
-  const size = `the store, machines and jobs have ${showBytes(sizeBytes)} of the quota of ${showBytes(quotaBytes)}`;
+  const size = `the store and machines have ${showBytes(sizeBytes)} of the quota of ${showBytes(quotaBytes)}`;
   yield {
     kind: "quota",
     severity: isFull ? "critical" : "warning",
     nodes: [],
     problem: isFull ? `${size}, and writes that do not fit are refused` : size,
-    remedy: "Delete keys, jobs or data of machines, or raise quotaBytes on each node and restart them one by one.",
+    remedy: "Delete keys or data of machines, or raise quotaBytes on each node and restart them one by one.",
   };
 }
 

@@ -21,14 +21,14 @@ export function* heapProblems(seen: AnsweringNode): Generator<Problem> {
   const sizeBytes = highestOf(seen, "machineBytes");
   const limitBytes = highestOf(seen, "machineLimitBytes");
   if (limitBytes > 0 && sizeBytes >= quotaShare * limitBytes) {
-    const size = `machines and jobs have ${showBytes(sizeBytes)} of the ${showBytes(limitBytes)} that the heap of node ${node} allows`;
+    const size = `machines have ${showBytes(sizeBytes)} of the ${showBytes(limitBytes)} that the heap of node ${node} allows`;
     yield {
       kind: "quota",
       severity: sizeBytes >= fullShare * limitBytes ? "critical" : "warning",
       nodes: [node],
       problem: `${size}, and commands that do not fit are refused`,
       remedy:
-        "Remove jobs or data of machines, or give each node more memory or a higher --max-old-space-size, and restart them one by one.",
+        "Remove data of machines, or give each node more memory or a higher --max-old-space-size, and restart them one by one.",
     };
   }
   const threads = { consensus: roleOf(seen, "acceptor"), state: roleOf(seen, "learner"), executor: status.executor };
@@ -54,8 +54,9 @@ export function* rowProblems(seen: AnsweringNode): Generator<Problem> {
     kind: "quota",
     severity: sizeBytes >= fullShare * limitBytes ? "critical" : "warning",
     nodes: [],
-    problem: `the tables have ${showBytes(sizeBytes)} of their limit of ${showBytes(limitBytes)}, and rows that do not fit are refused`,
-    remedy: "Delete rows, or enlarge the disks or rowLimitBytes, and restart the nodes one by one.",
+    problem: `tables, jobs and runs have ${showBytes(sizeBytes)} of their limit of ${showBytes(limitBytes)}, and new ones that do not fit are refused`,
+    remedy:
+      "Delete rows or jobs, or lower keepMs. Or enlarge the disks or rowLimitBytes, and restart the nodes one by one.",
   };
 }
 
@@ -118,14 +119,26 @@ export function* callProblems({ node, status: { executor } }: AnsweringNode): Ge
 }
 
 export function* jobProblems({ status }: AnsweringNode): Generator<Problem> {
-  const { queues = [], workflows = [] } = status.executor?.figures ?? {};
+  const { queues = [], workflows = [], unservedSchedules = [] } = status.executor?.figures ?? {};
   yield* problemOf(
     "old-job",
     "jobs wait for a worker",
-    queues.flatMap(({ name, oldestWaitingMs: ms = 0 }) =>
-      ms < oldJobMs ? [] : `for ${Math.floor(ms / 60_000)} minutes in ${nameOf("queue", name)}`,
-    ),
-    "Start workers for the queue, or more of them. A queue synod/workflows/NAME needs an instance that runs that workflow.",
+    longWaits(queues, ({ name }) => `in ${nameOf("queue", name)}`),
+    "Start workers for the queue, or more of them.",
+  );
+  yield* problemOf(
+    "old-job",
+    "runs wait for an instance",
+    longWaits(workflows, ({ name }) => `in ${nameOf("workflow", name)}`),
+    "Start instances that define the workflow, or raise its concurrency.",
+  );
+  yield* problemOf(
+    "unserved-schedule",
+    "schedules wait for an instance",
+    longWaits(unservedSchedules, ({ name, workflow }) => {
+      return `in ${nameOf("schedule", name)}${workflow === undefined ? "" : ` of ${nameOf("workflow", workflow)}`}`;
+    }),
+    "Start an instance that has the handler or workflow, or check why the handler's last run does not end. Or use synod schedules remove.",
   );
   yield* problemOf(
     "dead-letters",
@@ -151,6 +164,16 @@ export function* jobProblems({ status }: AnsweringNode): Generator<Problem> {
   );
 }
 
+function longWaits<Summary extends { readonly oldestWaitingMs: number | undefined }>(
+  all: readonly Summary[],
+  placeOf: (summary: Summary) => string,
+): readonly string[] {
+  return all.flatMap((each) => {
+    const { oldestWaitingMs: ms = 0 } = each;
+    return ms < oldJobMs ? [] : `for ${Math.floor(ms / 60_000)} minutes ${placeOf(each)}`;
+  });
+}
+
 /** One problem for all places, or none without a place. */
 function problemOf(kind: Problem["kind"], what: string, places: readonly string[], remedy: string): Problem[] {
   if (places.length === 0) return [];
@@ -158,6 +181,6 @@ function problemOf(kind: Problem["kind"], what: string, places: readonly string[
   return [{ kind, severity: "warning", nodes: [], problem, remedy }];
 }
 
-function nameOf(kind: "queue" | "workflow", name: string): string {
+function nameOf(kind: "queue" | "workflow" | "schedule", name: string): string {
   return name === "" ? `other ${kind}s` : `the ${kind} ${JSON.stringify(name)}`;
 }

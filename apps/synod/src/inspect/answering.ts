@@ -24,6 +24,8 @@ const notFoundCode = 2;
 export interface Shown {
   readonly lines: readonly string[];
   readonly data: unknown;
+  /** Where the next page begins, if `data` is a bare list. */
+  readonly next?: string | undefined;
 }
 
 /** The cluster, and the options for its calls. */
@@ -51,8 +53,10 @@ export function answering<Words>(answer: (asking: Asking, words: Words) => Promi
       ),
     );
     if ("refusal" in reply) return yield* refuse(reply.refusal, reply.code, words.json);
-    const { lines, data } = reply.shown;
-    return yield* print(words.json ? showData({ ok: true, value: data }) : lines.join("\n"));
+    const { lines, data, next } = reply.shown;
+    return yield* print(
+      words.json ? showData({ ok: true, value: data, ...(next !== undefined && { next }) }) : lines.join("\n"),
+    );
   }, Effect.scoped);
 }
 

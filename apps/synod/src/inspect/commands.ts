@@ -1,25 +1,12 @@
 /** The commands that look into a cluster's machines, queues, workflows, schedules and locks. */
 import type { LockClient } from "@synod/client";
 import * as Command from "effect/cli/Command";
-import { showTime } from "../time-flag.ts";
 import { answering, commonFlags, described } from "./answering.ts";
 import { jobsCommand } from "./jobs.ts";
 import { machinesCommand } from "./machines.ts";
 import { runsCommand } from "./runs.ts";
+import { schedulesCommand } from "./schedules.ts";
 import { table } from "./text.ts";
-
-const schedulesCommand = Command.make(
-  "schedules",
-  commonFlags,
-  answering(async ({ cluster, options }) => {
-    const all = await cluster.inspect().schedules(options);
-    const rows = all.map(({ name, rule, stage, at }) => {
-      const next = { planned: "at", due: "waits for an instance since" };
-      return [name, rule, `${next[stage]} ${showTime(at)}`];
-    });
-    return { lines: table(["schedule", "rule", "next run"], rows, "no schedules"), data: all };
-  }),
-).pipe(described("lists the schedules with their next runs"));
 
 const locksCommand = Command.make(
   "locks",

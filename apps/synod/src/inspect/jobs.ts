@@ -71,8 +71,6 @@ const remove = Command.make(
   "remove",
   jobWords,
   answering(async (asking, name) => {
-    // The job of a run is in a queue that is not listed. Without it, the run would never go on.
-    await requireQueue(asking, name.queue);
     const isDone = await asking.cluster.queue(name.queue).remove(name.id, asking.options);
     return isDone
       ? { lines: ["OK"], data: true }

@@ -32,7 +32,9 @@ const list = Command.make(
     const executorNode = await cluster.inspect().executorNode(options);
     const rows = machines.map(({ name, version, sizeBytes, timers, commands, queries, isBuiltIn }) => {
       const calls = [...commands, ...queries].join(", ") || "(the executor's node lacks its code)";
-      return [name, version, showBytes(sizeBytes), timers, isBuiltIn ? "(built in)" : calls];
+      return isBuiltIn
+        ? [name, version, "-", timers, "(built in)"]
+        : [name, version, showBytes(sizeBytes), timers, calls];
     });
     const lines = table(["machine", "version", "size", "timers", "commands and queries"], rows, "no machines");
     const executor = executorNode === 0 ? "the executor's node does not answer" : `executor: node ${executorNode}`;

@@ -8,7 +8,7 @@ import * as Flag from "effect/cli/Flag";
 import { showTime } from "../time-flag.ts";
 import { answering, commonFlags, dataWord, described, firstOf, limitFlag, maxCompared } from "./answering.ts";
 import { requireName, word, type Asking } from "./answering.ts";
-import { moreLines, table } from "./text.ts";
+import { moreLines, showDuration, table } from "./text.ts";
 import { awaitedSignals, showRun } from "./timeline.ts";
 
 const states = ["running", "waiting", "paused", "completed", "failed", "cancelled"] as const;
@@ -26,8 +26,10 @@ const workflows = Command.make(
   commonFlags,
   answering(async ({ cluster, options }) => {
     const all = await cluster.inspect().workflows(options);
-    const rows = all.map(({ name, counts }) => [name, ...states.map((state) => counts[state])]);
-    return { lines: table(["workflow", ...states], rows, "no workflows"), data: all };
+    const rows = all.map(({ name, counts, oldestWaitingMs: waitedMs }) => {
+      return [name, ...states.map((state) => counts[state]), waitedMs === undefined ? "-" : showDuration(waitedMs)];
+    });
+    return { lines: table(["workflow", ...states, "oldest wait"], rows, "no workflows"), data: all };
   }),
 ).pipe(described("lists the workflows, with the number of runs in each state"));
 

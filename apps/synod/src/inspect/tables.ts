@@ -3,10 +3,12 @@ import { visible } from "@synod/calls/internal";
 import type { IndexSummary, MachineSummary, TableSummary } from "@synod/executor/internal";
 import { columns } from "./text.ts";
 
-/** Empty if no machine has a table. */
-export function tableLines(machines: readonly Pick<MachineSummary, "name" | "tables">[]): readonly string[] {
-  const all = machines.flatMap(({ name, tables }) =>
-    tables.map((table) => ({ ...table, name: `${name} ${table.name}` })),
+/** Empty if no machine has a table. The many empty tables of built-in machines are left out. */
+export function tableLines(
+  machines: readonly Pick<MachineSummary, "name" | "tables" | "isBuiltIn">[],
+): readonly string[] {
+  const all = machines.flatMap(({ name, tables, isBuiltIn }) =>
+    tables.filter(({ rows }) => !isBuiltIn || rows > 0).map((table) => ({ ...table, name: `${name} ${table.name}` })),
   );
   if (all.length === 0) return [];
   const cells = all.map(({ name, rows, key, indexes }) => [

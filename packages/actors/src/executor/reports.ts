@@ -36,6 +36,15 @@ export interface ExecutorReport {
 
 type Counted = MachineFigures & { readonly abortedAtMs: number | undefined };
 
+function olderBy<Summary extends { readonly oldestWaitingMs: number | undefined }>(
+  ms: number,
+  all: readonly Summary[],
+): readonly Summary[] {
+  return all.map((each) =>
+    each.oldestWaitingMs === undefined ? each : { ...each, oldestWaitingMs: each.oldestWaitingMs + ms },
+  );
+}
+
 export class Reports {
   failedBegins: readonly FailedBegin[] = [];
   #last: { readonly figures: Figures; readonly machines: readonly Counted[]; readonly atMs: number } | undefined;
@@ -60,7 +69,7 @@ export class Reports {
     this.#last = { figures, machines, atMs };
   }
 
-  /** An executor without turns sends nothing, while its jobs grow older. */
+  /** An executor without turns sends nothing, while its jobs and runs grow older. */
   get figures(): ChargeReport | undefined {
     if (this.#last === undefined) return undefined;
     const { figures, machines, atMs } = this.#last;
@@ -71,11 +80,9 @@ export class Reports {
         ...machine,
         abortedAgoMs: abortedAtMs === undefined ? undefined : nowMs - abortedAtMs,
       })),
-      queues: figures.queues.map((queue) =>
-        queue.oldestWaitingMs === undefined
-          ? queue
-          : { ...queue, oldestWaitingMs: queue.oldestWaitingMs + nowMs - atMs },
-      ),
+      queues: olderBy(nowMs - atMs, figures.queues),
+      workflows: olderBy(nowMs - atMs, figures.workflows),
+      unservedSchedules: olderBy(nowMs - atMs, figures.unservedSchedules),
     };
   }
 

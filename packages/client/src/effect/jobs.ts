@@ -11,6 +11,8 @@ import type {
   JobInfo,
   JobListOptions,
   ScheduledRun,
+  ScheduleHandler,
+  ScheduleInput,
   ScheduleOptions,
 } from "@synod/jobs/internal/worker";
 import { InvalidInput, QueueFull } from "@synod/machines/internal";
@@ -72,14 +74,18 @@ export function queueOf<Data, Input = Data>(
   };
 }
 
-/** Like `cluster.schedule(name, options, handler)`. This instance takes part until the scope closes. */
-export function scheduleOf<Needs>(
+/** Like `cluster.schedule(name, options, handler)`. This instance runs a handler until the scope closes. The schedule of a workflow goes on. */
+export function scheduleOf<Needs = never, Input = never>(
   cluster: Pick<JobClients, "schedule">,
   name: string,
-  options: ScheduleOptions,
-  handler: (run: ScheduledRun) => Effect.Effect<unknown, unknown, Needs>,
+  options: ScheduleOptions & NoInfer<ScheduleInput<Input>>,
+  handler:
+    | ((run: ScheduledRun) => Effect.Effect<unknown, unknown, Needs>)
+    | { readonly name: string; readonly start: (input: Input) => unknown },
 ): Effect.Effect<{ readonly remove: Effect.Effect<void, Failure> }, Failure, Needs | Scope.Scope> {
-  return Effect.flatMap(promising(handler), (run) =>
+  const prepared: Effect.Effect<ScheduleHandler, never, Needs | Scope.Scope> =
+    typeof handler === "function" ? promising(handler) : Effect.succeed(handler);
+  return Effect.flatMap(prepared, (run) =>
     heldInScope(async (interrupted) => {
       const storing = abortedBy(interrupted, options.signal);
       const schedule = await cluster

@@ -8,7 +8,7 @@ import {
   type StateRequest,
 } from "@synod/executor/internal";
 import { queues, schedules, type QueueSummary, type ScheduleSummary } from "@synod/jobs/internal";
-import { requireText, type NamePage, type RowPage } from "@synod/machines/internal";
+import { requireText, requireWhole, type NamePage, type RowPage } from "@synod/machines/internal";
 import { encodePlaces, readPlaces, type Place } from "@synod/store/internal";
 import { workflows, type WorkflowSummary } from "@synod/workflows/internal";
 import { nameIn } from "../key-value/leased-key.ts";
@@ -20,6 +20,13 @@ import { NameNotFound } from "./name-not-found.ts";
 export interface StateOptions extends StateRequest, QueryOptions {}
 
 export interface RowsOptions extends Omit<RowsRequest, "table">, QueryOptions {}
+
+export interface SchedulesOptions extends QueryOptions {
+  /** The list begins at this name. */
+  readonly from?: string | undefined;
+  /** The most schedules in the list; all by default. */
+  readonly limit?: number | undefined;
+}
 
 export interface LockClient {
   /** Its option `holder`, or its name in an election. */
@@ -127,8 +134,12 @@ export class Inspector {
     return allPages((after) => this.#machines.of(workflows).summaries(after, options));
   }
 
-  schedules(options?: QueryOptions): Promise<readonly ScheduleSummary[]> {
-    return allPages((after) => this.#machines.of(schedules).summaries(after, options));
+  async schedules(options: SchedulesOptions = {}): Promise<readonly ScheduleSummary[]> {
+    requireKnown("schedules", options, { ...queryOptions, from: true, limit: true });
+    const { from = "", limit, ...query } = options;
+    if (from !== "") requireText("from", from);
+    if (limit !== undefined) requireWhole("limit", limit, 1, Number.MAX_SAFE_INTEGER);
+    return allPages((name) => this.#machines.of(schedules).summaries(name || from, query), limit);
   }
 
   /** The locks, semaphores and elections that a client holds or waits for. */
@@ -165,14 +176,17 @@ export class Inspector {
   }
 }
 
-async function allPages<Summary>(read: (after: string) => Promise<NamePage<Summary>>): Promise<readonly Summary[]> {
+async function allPages<Summary>(
+  read: (after: string) => Promise<NamePage<Summary>>,
+  limit = Infinity,
+): Promise<readonly Summary[]> {
   const all: Summary[] = [];
-  for (let after: string | undefined = ""; after !== undefined;) {
+  for (let after: string | undefined = ""; after !== undefined && all.length < limit;) {
     const page = await read(after);
     all.push(...page.summaries);
     after = page.next;
   }
-  return all;
+  return all.slice(0, limit);
 }
 
 function lockOf(key: string, places: readonly Place[]): LockSummary {

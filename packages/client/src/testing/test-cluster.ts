@@ -2,7 +2,14 @@
 import { type CallOptions, requireKnown, Closed, type ClientOf } from "@synod/calls/internal";
 import { faultOfNames, isDefinitions, TestNode } from "@synod/executor/internal";
 import { jobLimits } from "@synod/jobs/internal";
-import type { Queue, QueueOptions, Schedule, ScheduleHandler, ScheduleOptions } from "@synod/jobs/internal/worker";
+import type {
+  Queue,
+  QueueOptions,
+  Schedule,
+  ScheduleHandler,
+  ScheduleInput,
+  ScheduleOptions,
+} from "@synod/jobs/internal/worker";
 import { requireWhole, type MachineDefinition } from "@synod/machines/internal";
 import type { WorkflowOf } from "@synod/workflows/internal/worker";
 import { builtInMachines } from "@synod/workflows/internal";
@@ -17,7 +24,7 @@ export interface TestClusterOptions {
   readonly machines?: readonly MachineDefinition[] | undefined;
   /** The time at which the clock begins, in milliseconds since 1970; the present time by default. */
   readonly now?: number | undefined;
-  /** What machines, timers and jobs may take; no limit by default. */
+  /** What the objects of machines may take, and also what tables, timers, jobs and runs may take; no limit by default. */
   readonly quotaBytes?: number | undefined;
 }
 
@@ -103,7 +110,11 @@ export class TestCluster implements AsyncDisposable {
     return this.#jobs.queue(name, options);
   }
 
-  schedule(name: string, options: ScheduleOptions, handler: ScheduleHandler): Promise<Schedule> {
+  schedule<Input = never>(
+    name: string,
+    options: ScheduleOptions & NoInfer<ScheduleInput<Input>>,
+    handler: ScheduleHandler<Input>,
+  ): Promise<Schedule> {
     return this.#jobs.schedule(name, options, handler);
   }
 

@@ -8,7 +8,8 @@ import { jobLimits } from "../limits.ts";
 import type { QueueTables } from "./job-line.ts";
 import { newJob, timerQueueOf } from "./new-job.ts";
 import { queues } from "./queues.ts";
-import { defineSchedules, type ScheduledWorkflows } from "./schedules.ts";
+import { defineSchedules, type ScheduledWorkflows, type ScheduleTables } from "./schedules.ts";
+import { unservedSchedules, type UnservedSchedule, type WorkflowLoad } from "./unserved-schedules.ts";
 
 /** A queue whose next job has waited this long is in trouble. */
 const slowMs = 60_000;
@@ -33,8 +34,21 @@ export const builtInQueues: BuiltInMachine<QueueFigures> = {
   keepFailedTimer,
 };
 
-export function builtInSchedules(workflows: ScheduledWorkflows): BuiltInMachine {
-  return { definition: defineSchedules(workflows), newWork: new Set(["define"]) };
+export interface ScheduleFigures {
+  readonly unservedSchedules: readonly UnservedSchedule[];
+}
+
+/** It must come after the machine of workflows in the executor's list, because it reads that one's figures. */
+export function builtInSchedules(workflows: ScheduledWorkflows): BuiltInMachine<ScheduleFigures> {
+  return { definition: defineSchedules(workflows), newWork: new Set(["define"]), figures: scheduleFigures };
+}
+
+function scheduleFigures(
+  tables: ScheduleTables | undefined,
+  nowMs: number,
+  { workflows = [] }: { readonly workflows?: readonly WorkflowLoad[] },
+): ScheduleFigures {
+  return { unservedSchedules: tables === undefined ? [] : unservedSchedules(tables, workflows, nowMs) };
 }
 
 function keepFailedTimer({ machine, id, command, input, failure }: FailedTimer) {

@@ -5,10 +5,10 @@
  */
 import {
   defineBuiltIn,
-  pageByName,
   requireText,
   table,
   type BuiltInContext,
+  type NamePage,
   type TablesOf,
 } from "@synod/machines/internal";
 import { jobLimits } from "../limits.ts";
@@ -42,9 +42,13 @@ export interface StoredSchedule extends ScheduleDefinition, ScheduleStatus {
   readonly lastRun?: string | undefined;
 }
 
-export const scheduleTables = { schedules: table<StoredSchedule>()({ key: "name" }) };
+export const scheduleTables = {
+  schedules: table<StoredSchedule>()({ key: "name", indexes: { byWorkflow: ["workflow", "stage", "at"] } }),
+};
 
-type Tables = TablesOf<typeof scheduleTables>;
+const pageSchedules = 250;
+
+export type ScheduleTables = TablesOf<typeof scheduleTables>;
 type Context = BuiltInContext<"wake">;
 
 /** What schedules need of the machine of workflows. */
@@ -103,14 +107,7 @@ export function defineSchedules(workflows: ScheduledWorkflows) {
       },
     },
     queries: {
-      summaries: ({ schedules: all }, after: string) =>
-        pageByName(all, after, ({ name, rule, stage, at, workflow }): ScheduleSummary => ({
-          name,
-          rule,
-          stage,
-          at,
-          workflow,
-        })),
+      summaries,
       status({ schedules: all }, name: string): ScheduleStatus | undefined {
         const schedule = all.get(name);
         return schedule && { rule: schedule.rule, stage: schedule.stage, at: schedule.at };
@@ -119,8 +116,18 @@ export function defineSchedules(workflows: ScheduledWorkflows) {
   });
 }
 
+/** @param from a name, so that an operator can begin anywhere in a long list */
+function summaries({ schedules: all }: ScheduleTables, from: string): NamePage<ScheduleSummary> {
+  const page: ScheduleSummary[] = [];
+  for (const { name, rule, stage, at, workflow } of all.rows({ from })) {
+    if (page.length === pageSchedules) return { summaries: page, next: name };
+    page.push({ name, rule, stage, at, workflow });
+  }
+  return { summaries: page, next: undefined };
+}
+
 function plan(
-  tables: Tables,
+  tables: ScheduleTables,
   schedule: ScheduleDefinition & Partial<StoredSchedule>,
   at: number,
   context: Context,

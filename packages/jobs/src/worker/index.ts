@@ -23,6 +23,7 @@ export {
   type Schedule,
   type ScheduledRun,
   type ScheduleHandler,
+  type ScheduleInput,
   type ScheduleOptions,
 } from "./schedule.ts";
 export { hasNotRun, WorkerLoop, type Claim } from "./worker-loop.ts";

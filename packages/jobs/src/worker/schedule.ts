@@ -40,10 +40,29 @@ export interface ScheduledRun {
   readonly signal: AbortSignal;
 }
 
-/** A function, or a workflow whose input is `{ ...input, scheduledAt }`. */
-export type ScheduleHandler =
+type Scheduled = Pick<ScheduledRun, "scheduledAt">;
+
+/** A function, or a workflow whose input is `{ ...input, scheduledAt }`. @typeParam Input the input of that workflow */
+export type ScheduleHandler<Input = never> =
   | ((run: ScheduledRun) => unknown)
-  | { readonly name: string; readonly start: (input: never) => unknown };
+  | { readonly name: string; readonly start: (input: Input) => unknown };
+
+/** The option `input` that makes, together with `scheduledAt`, the input of a workflow. */
+export type ScheduleInput<Input> = [Input] extends [never]
+  ? unknown
+  : unknown extends Input
+    ? unknown
+    : InputOption<Input>;
+
+type InputOption<Input> = Input extends object
+  ? Omit<Input, "scheduledAt"> & Scheduled extends Input
+    ? Record<never, never> extends Omit<Input, "scheduledAt">
+      ? { readonly input?: Omit<Input, "scheduledAt"> | undefined }
+      : { readonly input: Omit<Input, "scheduledAt"> }
+    : { readonly "scheduledAt of the workflow's input must be a Date": never }
+  : undefined extends Input
+    ? { readonly input?: undefined }
+    : { readonly "the workflow's input must be an object": never };
 
 export interface Schedule extends AsyncDisposable {
   /** This instance calls the handler no more. Resolves when its present run has ended. The schedule of a workflow goes on. */

@@ -57,9 +57,9 @@ export interface NodeConfig {
   readonly machine?: MachineModule | undefined;
   readonly snapshotBytes?: number | undefined;
   readonly segmentBytes?: number | undefined;
-  /** The limit for the size of the store, machines and jobs. The lowest of all members counts. */
+  /** The limit for the size of the store and machines. The lowest of all members counts. */
   readonly quotaBytes?: number | undefined;
-  /** The limit for the size of all tables. The lowest of all members counts. */
+  /** The limit for the size of all tables, jobs and runs. The lowest of all members counts. */
   readonly rowLimitBytes?: number | undefined;
   /** The continuous backup; undefined for none. */
   readonly backup?: BackupConfig | undefined;

@@ -184,13 +184,13 @@ export const nodeVariables = [
     name: "quota-bytes",
     path: ["quotaBytes"],
     value: "NUMBER",
-    about: "Limit for the size of the store, machines and jobs in bytes",
+    about: "Limit for the size of the store and machines in bytes",
   },
   {
     name: "row-limit-bytes",
     path: ["rowLimitBytes"],
     value: "NUMBER",
-    about: "Limit for the size of all tables in bytes",
+    about: "Limit for the size of all tables, jobs and runs in bytes",
   },
   { name: "segment-bytes", path: ["segmentBytes"], value: "NUMBER", about: "Size of a log file in bytes" },
   {

@@ -85,8 +85,8 @@ observe: 127.0.0.1:${observedPort(listen.port, shared)}
 # callLimitMs: 10000          # a command or query of a machine is aborted after this long
 # snapshotBytes: 4194304      # take a snapshot after this many bytes of commands
 # segmentBytes: 8388608       # the size of a log file
-# rowLimitBytes: 10737418240  # the limit for the size of all tables; by default a quarter of the room on the disk
-# quotaBytes: 2147483648      # the limit for the size of the store, machines and jobs; the lowest of all members counts
+# rowLimitBytes: 10737418240  # the limit for the size of all tables, jobs and runs; by default a quarter of the room on the disk
+# quotaBytes: 2147483648      # the limit for the size of the store and machines; the lowest of all members counts
 `;
 }
 

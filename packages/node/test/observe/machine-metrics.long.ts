@@ -35,12 +35,15 @@ test("only the leader reports machines and queues, also while a call is stuck an
   await expect(cluster.clientOf(broken).touch(undefined, patient)).rejects.toThrow("initial failed");
   await cluster.transferLeadership(1, patient);
   await cluster.queue('a "b"\n\\').add("job", patient);
+  await cluster.workflow("orphan").start(undefined, patient);
   await cluster.clientOf(account).pay(1, patient);
   await Promise.all([1, 2].map((id) => cluster.clientOf(notes).add(id, patient)));
 
   const waiting = String.raw`synod_queue_jobs{queue="a \"b\"\n\\",state="waiting"}`;
   const rows = 'synod_table_rows{machine="notes",table="all"}';
   const age = String.raw`synod_queue_oldest_waiting_seconds{queue="a \"b\"\n\\"}`;
+  const ofRuns = 'queue="synod/workflows/orphan"';
+  await expect.poll(() => ofLeader(`synod_queue_jobs{${ofRuns},state="waiting"}`), soon).toBe(1);
   await expect.poll(() => ofNodes(waiting), soon).toEqual([1, undefined, undefined]);
   await expect.poll(() => ofNodes(rows), soon).toEqual([2, undefined, undefined]);
   await expect.poll(() => ofLeader('synod_machine_call_seconds_total{machine="account"}'), soon).toBeGreaterThan(0);
@@ -50,8 +53,10 @@ test("only the leader reports machines and queues, also while a call is stuck an
 
   const looping = expect(cluster.clientOf(account).loop(undefined, patient)).rejects.toThrow("aborted");
   await expect.poll(() => ofLeader("synod_executor_running_seconds"), soon).toBeGreaterThan(0.1);
-  const ageWhileStuck = await ofLeader(age);
-  expect(await ofLeader(age)).toBeGreaterThan(ageWhileStuck ?? Infinity);
+  for (const series of [age, `synod_queue_oldest_waiting_seconds{${ofRuns}}`]) {
+    const ageWhileStuck = await ofLeader(series);
+    expect(await ofLeader(series)).toBeGreaterThan(ageWhileStuck ?? Infinity);
+  }
   await looping;
   await expect.poll(() => ofLeader('synod_machine_aborted_calls_total{machine="account"}'), soon).toBe(1);
   expect(await ofLeader('synod_machine_calls_total{machine="account"}')).toBeGreaterThan(0);

@@ -11,7 +11,7 @@ const reasons = {
   leaseExists: () => "a lease with this number exists: choose another number, or none",
   noRevisions: () => "the store has no revisions yet: they begin once all nodes run a release that has them",
   noSpace: () =>
-    "the store has reached its quota, so it refuses writes that add data: delete keys, jobs or data of machines, or raise quotaBytes on all nodes",
+    "the store has reached its quota, so it refuses writes that add data: delete keys or data of machines, or raise quotaBytes on all nodes",
   earlierStore: () => "the store is that of an earlier release: it switches once all nodes run this release",
   accountsChanged: () => "the users or roles have changed since the permissions for this call were checked",
   keyOutside: () => "the lease has a key that the user may not write",

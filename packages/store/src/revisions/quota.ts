@@ -34,7 +34,7 @@ export class Quota {
   sizeBytes = defaultQuotaBytes;
   /** How much the last refused write would have added; 0 once there is room for it. */
   refusedBytes = 0;
-  /** What machines and jobs take of it. Snapshots of the store lack this, because it follows from the machines. */
+  /** What machines take of it. Snapshots of the store lack this, because it follows from the machines. */
   machineBytes = 0;
 
   get wish(): QuotaWish {

@@ -1,13 +1,13 @@
 /** What executors must know about the machine of workflows, and the list of all built-in machines. */
 import { boundedFigures, builtInQueues, builtInSchedules } from "@synod/jobs/internal";
-import type { QueueFigures, ScheduledWorkflows } from "@synod/jobs/internal";
+import type { QueueFigures, ScheduledWorkflows, ScheduleFigures } from "@synod/jobs/internal";
 import { requireText, type BuiltInMachine } from "@synod/machines/internal";
 import { encodeSignal, encodeValue, workflowLimits } from "./limits.ts";
 import { workflowSummaryOf, type WorkflowSummary } from "./reads.ts";
 import type { WorkflowTables } from "./tables.ts";
 import { workflows } from "./workflows.ts";
 
-export interface BuiltInFigures extends QueueFigures {
+export interface BuiltInFigures extends QueueFigures, ScheduleFigures {
   readonly workflows: readonly WorkflowSummary[];
 }
 
@@ -42,8 +42,8 @@ const scheduled: ScheduledWorkflows = {
 /** The machines that every node has. */
 export const builtInMachines: readonly BuiltInMachine<BuiltInFigures>[] = [
   builtInQueues,
-  builtInSchedules(scheduled),
   builtInWorkflows,
+  builtInSchedules(scheduled),
 ];
 
 function figures(tables: WorkflowTables | undefined, nowMs: number): Pick<BuiltInFigures, "workflows"> {

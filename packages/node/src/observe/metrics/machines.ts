@@ -11,9 +11,19 @@ function byMachine(valueOf: (machine: MachineReport) => number): Metric["read"] 
     executorOf(seen)?.figures?.machines.map((each) => ({ value: valueOf(each), labels: { machine: each.name } })) ?? [];
 }
 
+/** The runs that need an instance count as the jobs of a queue, so one alarm and one panel cover both. */
+function queuesOf(seen: Parameters<Metric["read"]>[0]): readonly QueueSummary[] {
+  const { queues = [], workflows = [] } = executorOf(seen)?.figures ?? {};
+  const ofRuns = workflows.flatMap(({ name, ready: waiting, active, oldestWaitingMs }) =>
+    waiting + active === 0
+      ? []
+      : { name: `synod/workflows/${name}`, waiting, delayed: 0, active, dead: 0, oldestWaitingMs },
+  );
+  return [...queues, ...ofRuns];
+}
+
 function byQueue(valueOf: (queue: QueueSummary) => number): Metric["read"] {
-  return (seen) =>
-    executorOf(seen)?.figures?.queues.map((each) => ({ value: valueOf(each), labels: { queue: each.name } })) ?? [];
+  return (seen) => queuesOf(seen).map((each) => ({ value: valueOf(each), labels: { queue: each.name } }));
 }
 
 /** The largest tables have series of their own. The others are added up. */
@@ -34,12 +44,12 @@ export const machineMetrics: readonly Metric[] = [
     type: "gauge",
     help: "Jobs of a queue by state: waiting, delayed or active; only on the leader.",
     read: (seen) =>
-      executorOf(seen)?.figures?.queues.flatMap((queue) =>
+      queuesOf(seen).flatMap((queue) =>
         (["waiting", "delayed", "active"] as const).map((state) => ({
           value: queue[state],
           labels: { queue: queue.name, state },
         })),
-      ) ?? [],
+      ),
   },
   {
     name: "synod_queue_oldest_waiting_seconds",

@@ -60,7 +60,7 @@ export const storageMetrics: readonly Metric[] = [
   {
     name: "synod_store_bytes",
     type: "gauge",
-    help: "What the store, machines and jobs take of the quota; only with multi and cheap.",
+    help: "What the store and machines take of the quota; only with multi and cheap.",
     read: fieldOf("learner", "storeBytes"),
   },
   {
@@ -78,7 +78,7 @@ export const storageMetrics: readonly Metric[] = [
   {
     name: "synod_machine_bytes",
     type: "gauge",
-    help: "The estimated memory of machines and jobs; only with multi and cheap.",
+    help: "The estimated memory of machines; only with multi and cheap.",
     read: fieldOf("learner", "machineBytes"),
   },
   {
@@ -90,7 +90,7 @@ export const storageMetrics: readonly Metric[] = [
   {
     name: "synod_row_bytes",
     type: "gauge",
-    help: "What tables, indexes and the stored objects of machines take.",
+    help: "What tables, jobs, runs, timers and the stored objects of machines take.",
     read: fieldOf("learner", "rowBytes"),
   },
   {
