@@ -1,6 +1,8 @@
 import type { Run } from "@synod/client";
 import { testCluster } from "@synod/client/testing";
+import { hash, randomBytes } from "node:crypto";
 import { expect, test, vi } from "vitest";
+import { z } from "zod";
 import { Cluster } from "../src/index.ts";
 import { newFolder } from "./folders.ts";
 
@@ -67,4 +69,40 @@ test("a run fails at the limits of its steps and bytes", async () => {
   await expect((await large.start()).result()).rejects.toThrow("more than 16777216 bytes");
   const long = cluster.workflow("long", (run) => Promise.all(Array.from({ length: 10_001 }, () => run.waitFor("go"))));
   await expect((await long.start()).result()).rejects.toThrow("more than 10000 steps");
+});
+
+test("the largest jobs, values and histories of random bytes survive a restart", async () => {
+  const options = { data: newFolder(), placement: "cluster" } as const;
+  // The encoding of a value takes a few bytes.
+  const bytesOf = (kibibytes: number): Uint8Array => new Uint8Array(randomBytes(kibibytes * 1024 - 8));
+  const hashOf = (...values: Uint8Array[]): string => hash("sha256", Buffer.concat(values));
+  const reversed = z.instanceof(Uint8Array).transform((bytes) => bytes.toReversed());
+  const [job, input, signal] = [bytesOf(512), bytesOf(256), bytesOf(256)];
+  const parts = Array.from({ length: 62 }, () => bytesOf(256));
+  const part = vi.fn((index: number) => parts[index]);
+  const schemas = { input: reversed, signals: { go: reversed } };
+  const perform = async (run: Run, given: Uint8Array): Promise<Uint8Array> => {
+    const stored = await Promise.all(parts.map((_, index) => run.step("part", () => part(index))));
+    const sent = await run.waitFor("go");
+    const isWhole = hashOf(given, sent, ...stored) === hashOf(input.toReversed(), signal.toReversed(), ...parts);
+    return run.step("last", () => (isWhole ? undefined : Promise.reject(new Error("other bytes")))).then(() => sent);
+  };
+  {
+    await using cluster = await Cluster.start(options);
+    await cluster.queue("videos", { schema: reversed }).add(job);
+    await cluster.queue("videos").add(job);
+    const flow = cluster.workflow("flow", perform, schemas);
+    await flow.start(input, { id: "a" });
+    await expect.poll(() => flow.counts()).toMatchObject({ waiting: 1 });
+    await flow.close();
+    await flow.signal("a", "go", signal);
+  }
+  await using cluster = await Cluster.start(options);
+  const got: string[] = [];
+  cluster.queue("videos", { schema: reversed }).work(({ data }) => got.push(hashOf(data)), { concurrency: 2 });
+  await expect.poll(() => got).toEqual([hashOf(job.toReversed()), hashOf(job.toReversed())]);
+  const flow = cluster.workflow("flow", perform, schemas);
+  expect(hashOf(await flow.result("a"))).toBe(hashOf(signal.toReversed()));
+  expect(hashOf(Object(await flow.get("a")).input)).toBe(hashOf(input));
+  expect(part).toHaveBeenCalledTimes(parts.length);
 });
