@@ -1,34 +1,41 @@
-/** A table as a plain map, which is sorted anew for each read. It has one field as its key, and numbers and strings as values. */
+/** A table as a plain map, which is sorted anew for each read. Its keys and indexes have numbers and strings. */
 import { DuplicateKey, RowNotFound, type RowPageOptions, type TableDefinition } from "@synod/machines/internal";
 
 type Value = number | string | undefined;
 export type PlainRow = Readonly<Record<string, Value>>;
-export type PlainRows = Map<Value, PlainRow>;
+/** By the values of their keys, as JSON. */
+export type PlainRows = Map<string, PlainRow>;
+type Values = Value | readonly Value[];
 
 /** What commands and queries get in place of the table. It changes `rows`. */
-export function plainTable(name: string, { key: [key = ""], indexes }: TableDefinition, rows: PlainRows): object {
+export function plainTable(name: string, { key, indexes }: TableDefinition, rows: PlainRows): object {
+  const idOf = (values: Values): string => JSON.stringify([values].flat());
+  const idOfRow = (row: PlainRow): string => idOf(key.map((field) => row[field]));
   const put = (row: PlainRow): PlainRow => {
-    const others = [...rows.values()].filter((other) => other[key] !== row[key]);
+    const id = idOfRow(row);
     for (const { fields } of indexes.filter(({ isUnique }) => isUnique)) {
-      if (others.some((other) => fields.every((field) => row[field] !== undefined && other[field] === row[field])))
+      const isEqual = (other: PlainRow): boolean =>
+        fields.every((field) => row[field] !== undefined && other[field] === row[field]);
+      if (rows.entries().some(([otherId, other]) => otherId !== id && isEqual(other)))
         throw new DuplicateKey("", name, undefined);
     }
-    rows.set(row[key], row);
+    rows.set(id, { ...row });
     return row;
   };
   return {
-    ...Object.fromEntries(indexes.map((index) => [index.name, plainIndex([...index.fields, key], rows)])),
-    ...plainIndex([key], rows),
+    ...Object.fromEntries(indexes.map((index) => [index.name, plainIndex([...index.fields, ...key], rows)])),
+    ...plainIndex(key, rows),
+    get: (values: Values) => rows.get(idOf(values)),
     put,
     insert(row: PlainRow) {
-      if (rows.has(row[key])) throw new DuplicateKey("", name, undefined);
+      if (rows.has(idOfRow(row))) throw new DuplicateKey("", name, undefined);
       return put(row);
     },
-    update(id: Value, fields: PlainRow) {
-      if (!rows.has(id)) throw new RowNotFound("", name);
-      return put({ ...rows.get(id), ...fields });
+    update(values: Values, fields: PlainRow) {
+      if (!rows.has(idOf(values))) throw new RowNotFound("", name);
+      return put({ ...rows.get(idOf(values)), ...fields });
     },
-    delete: (id: Value) => rows.delete(id),
+    delete: (values: Values) => rows.delete(idOf(values)),
   };
 }
 
@@ -44,22 +51,22 @@ export function convertedRows(old: PlainRows, from: number, { migrate }: TableDe
 
 function plainIndex(fields: readonly string[], rows: PlainRows): object {
   const valuesOf = (row: PlainRow): readonly Value[] => fields.map((field) => row[field]);
-  const select = (prefix: readonly Value[] = [], options: RowPageOptions<Value> = {}): PlainRow[] => {
+  const select = (prefix: readonly Value[] = [], options: RowPageOptions<Values> = {}): PlainRow[] => {
     const { from, to, reverse = false, after } = options;
     const sign = reverse ? -1 : 1;
     const last = typeof after === "string" ? valuesOf(JSON.parse(after)) : undefined;
     return [...rows.values()]
       .filter((row) => compare(prefix, valuesOf(row)) === 0)
-      .filter((row) => from === undefined || compare([...prefix, from], valuesOf(row)) <= 0)
-      .filter((row) => to === undefined || compare([...prefix, to], valuesOf(row)) > 0)
+      .filter((row) => from === undefined || compare(prefix.concat(from), valuesOf(row)) <= 0)
+      .filter((row) => to === undefined || compare(prefix.concat(to), valuesOf(row)) > 0)
       .filter((row) => last === undefined || sign * compare(last, valuesOf(row)) < 0)
       .toSorted((one, other) => sign * compare(valuesOf(one), valuesOf(other)));
   };
   return {
-    get: (value: Value) => select([value])[0],
-    rows: select,
+    get: (values: Values) => select([values].flat())[0],
+    rows: (...range: Parameters<typeof select>) => select(...range).values(),
     count: (...range: Parameters<typeof select>) => select(...range).length,
-    page(prefix: readonly Value[], options: RowPageOptions<Value>) {
+    page(prefix: readonly Value[], options: RowPageOptions<Values>) {
       const { limit = 100 } = options;
       const all = select(prefix, options);
       return { rows: all.slice(0, limit), next: all.length > limit ? JSON.stringify(all[limit - 1]) : undefined };
