@@ -5,16 +5,11 @@ import { copyOf } from "@synod/values/internal";
 import type { Clock } from "./clock.ts";
 import { callFunction, checkedInput } from "./functions.ts";
 import type { Machines, Running } from "./machines.ts";
-import { Table, type Access } from "./tables/handles.ts";
 import { TableCall } from "./tables/table-call.ts";
 import type { Timers } from "./timers.ts";
 import { Transaction } from "./transaction.ts";
 
 const hasReturned = "the command has returned, so its context cannot be used any more; commands are synchronous";
-
-interface OpenAccess extends Access {
-  isOpen: boolean;
-}
 
 export class Commands {
   /** What the last command has added to the rows for work that was accepted, such as a signal. No limit refuses that. */
@@ -24,8 +19,8 @@ export class Commands {
   readonly #random: () => number;
   /** That of the command that runs. */
   #transaction: Transaction | undefined;
-  /** Gives it the tables of other machines. */
-  #access: OpenAccess = { isOpen: false, mayWrite: true, reads: undefined };
+  /** The tables of other machines that it has opened. */
+  readonly #opened: TableCall[] = [];
   #now = 0;
   /** A call of a machine whose code this node lacks. A command must not go on as if that machine had refused it. */
   #refusal: RefusalError | undefined;
@@ -50,13 +45,12 @@ export class Commands {
     this.#now = this.#clock.read();
     this.#refusal = undefined;
     this.grantedBytes = 0;
-    this.#access = { isOpen: true, mayWrite: true, reads: undefined };
     try {
       const answer = this.#within(transaction, running, name, input);
       this.#requireNoRefusal();
       return answer;
     } finally {
-      this.#access.isOpen = false;
+      for (const call of this.#opened.splice(0)) call.isOpen = false;
     }
   }
 
@@ -129,9 +123,9 @@ export class Commands {
   };
 
   readonly #tablesOf = ({ name, version }: MachineDefinition): object => {
-    const tables: Record<string | symbol, Table> = {};
-    for (const [each, table] of this.#require(name, version).tables) tables[each] = new Table(this.#access, table);
-    return tables;
+    const call = new TableCall(this.#require(name, version).tables, true);
+    this.#opened.push(call);
+    return call.state;
   };
 
   /** Machines share no objects, so the input and the answer are copies. */

@@ -3,7 +3,7 @@ import type { Need } from "./calls.ts";
 import { defineMachine } from "./definition.ts";
 import type { CommandContext, ErrorClasses, MachineDefinition, MachineOptions, QueryContext } from "./definition.ts";
 import type { AnswerOf, InputOf, NamesOf } from "./inferred.ts";
-import type { TableDefinition, TableDefinitions, TablesOf } from "./table-types.ts";
+import type { TableDefinitions, TablesOf } from "./table-types.ts";
 import type { FittingTimers } from "./timer-types.ts";
 
 /** @typeParam Figures what all built-in machines of an executor together tell operators */
@@ -81,7 +81,12 @@ export const defineBuiltIn = defineMachine as <
   } & NoInfer<FittingTimers<Commands, Nothing>>,
 ) => NoInfer<MachineDefinition<Nothing, Commands, Queries, Nothing, Errors, Tables>>;
 
-/** For a table whose rows hold values of users, which have limits of their own. */
-export function withLargeRows<Definition extends TableDefinition>(definition: Definition): Definition {
-  return { ...definition, maxRowBytes: Infinity };
+/**
+ * The rows of these tables have no limit, because they hold values of users, which have limits of their own. And only a whole table is
+ * counted quickly, because their machines keep the counts that they need.
+ */
+export function builtInTables<Tables extends TableDefinitions>(tables: Tables): Tables {
+  return Object.fromEntries(
+    Object.entries(tables).map(([name, each]) => [name, { ...each, isBuiltIn: true }]),
+  ) as Tables;
 }

@@ -1,7 +1,7 @@
 /** The names that only Synod's own packages use. They may change in any release. */
 export {
   defineBuiltIn,
-  withLargeRows,
+  builtInTables,
   type BuiltInContext,
   type BuiltInMachine,
   type ContextTools,

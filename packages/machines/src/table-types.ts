@@ -50,8 +50,8 @@ export interface TableDefinition<Row = unknown, Input = unknown, Options = unkno
     readonly isUnique: boolean;
   }[];
   readonly migrate: Readonly<Record<number, RowConversion>>;
-  /** Only built-in machines have another limit than the usual one. */
-  readonly maxRowBytes?: number;
+  /** See `builtInTables`. */
+  readonly isBuiltIn?: boolean;
   /** Only for TypeScript. */
   readonly types?: { readonly row: Row; readonly input: Input; readonly options: Options };
 }

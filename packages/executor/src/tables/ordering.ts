@@ -32,16 +32,25 @@ export class Ordering {
   /** All its keys begin with this. */
   readonly start: string;
   readonly #counters: string;
+  readonly #countsPrefixes: boolean;
   readonly #rows: Rows;
   /** An update usually follows a read of its row. */
   #lastKey: unknown;
   #lastBytes = "";
 
-  constructor(rows: Rows, id: number, name: string, fields: readonly string[], isIndex: boolean) {
+  constructor(
+    rows: Rows,
+    id: number,
+    name: string,
+    fields: readonly string[],
+    isIndex: boolean,
+    countsPrefixes: boolean,
+  ) {
     this.#rows = rows;
     this.name = name;
     this.fields = fields;
     this.isIndex = isIndex;
+    this.#countsPrefixes = countsPrefixes;
     this.start = keySpace.table + bytesOfId(id);
     this.#counters = keySpace.count + bytesOfId(id);
   }
@@ -97,6 +106,7 @@ export class Ordering {
   /** Called after a key with these values was added or deleted. */
   recount(values: readonly unknown[], change: 1 | -1): void {
     this.setCounter("", this.counter("") + change);
+    if (!this.#countsPrefixes) return;
     let prefix = "";
     // A whole key of a table has at most one row.
     for (let at = 0; at < values.length - Number(!this.isIndex); at++) {

@@ -17,11 +17,11 @@ export class StoredIndex {
   readonly #rows: Rows;
   readonly #table: TableRecord;
 
-  constructor(rows: Rows, table: TableRecord, record: IndexRecord) {
+  constructor(rows: Rows, table: TableRecord, record: IndexRecord, countsPrefixes: boolean) {
     this.#rows = rows;
     this.#table = table;
     this.record = record;
-    this.ordering = new Ordering(rows, record.id, `${table.name}.${record.name}`, record.fields, true);
+    this.ordering = new Ordering(rows, record.id, `${table.name}.${record.name}`, record.fields, true, countsPrefixes);
   }
 
   /** The key of the row that an entry stands for. */

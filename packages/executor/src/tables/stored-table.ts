@@ -27,11 +27,12 @@ export class StoredTable {
     const { id, name, key, indexes, pass } = record;
     this.rows = rows;
     this.record = record;
-    this.ordering = new Ordering(rows, id, name, key, false);
-    this.indexes = indexes.map((index) => new StoredIndex(rows, record, index));
+    const isBuiltIn = code?.tables[name]?.isBuiltIn === true;
+    this.ordering = new Ordering(rows, id, name, key, false, !isBuiltIn);
+    this.indexes = indexes.map((index) => new StoredIndex(rows, record, index, !isBuiltIn));
     this.schema = code?.tables[name]?.schema;
     this.#version = code?.version ?? 0;
-    this.#maxRowBytes = code?.tables[name]?.maxRowBytes;
+    this.#maxRowBytes = isBuiltIn ? Infinity : undefined;
     const steps =
       pass === undefined ? [] : [...conversionsOf(code, name)].filter(([version]) => pass.steps.includes(version));
     this.#steps = steps.toSorted(([one], [other]) => one - other);

@@ -15,6 +15,9 @@ export class TableCall implements Access, ProxyHandler<object> {
   readonly mayWrite: boolean;
   readonly reads: ReadSet | undefined;
   readonly #tables: StoredTables;
+  /** Those that the call has used. */
+  readonly #handles: Table[] = [];
+  readonly #names: (string | symbol)[] = [];
   #objects: object = target;
 
   constructor(tables: StoredTables, mayWrite: boolean, reads?: ReadSet) {
@@ -23,19 +26,30 @@ export class TableCall implements Access, ProxyHandler<object> {
     this.reads = reads;
   }
 
+  /** Its tables can be used while `isOpen` is true. */
+  get state(): object {
+    return new Proxy(target, this);
+  }
+
   /** Runs a function of the user, after which its tables cannot be used any more. */
   run<Result>(objects: object, work: (state: object) => Result): Result {
     this.#objects = objects;
     try {
-      return work(new Proxy(target, this));
+      return work(this.state);
     } finally {
       this.isOpen = false;
     }
   }
 
   get(_target: object, key: string | symbol): unknown {
+    const at = this.#names.indexOf(key);
+    if (at !== -1) return this.#handles[at];
     const table = this.#tables.get(key);
-    return table === undefined ? Reflect.get(this.#objects, key) : new Table(this, table);
+    if (table === undefined) return Reflect.get(this.#objects, key);
+    const handle = new Table(this, table);
+    this.#names.push(key);
+    this.#handles.push(handle);
+    return handle;
   }
 
   has(_target: object, key: string | symbol): boolean {

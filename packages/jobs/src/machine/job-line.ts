@@ -1,5 +1,5 @@
 /** The tables of the queues, and what a job does in its line. It is blocked while an earlier one with its key is neither completed nor dead. */
-import { table, withLargeRows, type TablesOf } from "@synod/machines/internal";
+import { builtInTables, table, type TablesOf } from "@synod/machines/internal";
 import { Leases, leaseTables } from "../tasks/leases.ts";
 import { Line, lines, type LineContext } from "../tasks/line.ts";
 import { backoffAfter, byStage, type Task } from "../tasks/task.ts";
@@ -31,13 +31,13 @@ export interface Turn {
   readonly id: string;
 }
 
-export const queueTables = {
-  jobs: withLargeRows(table<StoredJob>()({ key: ["queue", "id"], indexes: { byStage } })),
+export const queueTables = builtInTables({
+  jobs: table<StoredJob>()({ key: ["queue", "id"], indexes: { byStage } }),
   lines,
   turns: table<Turn>()({ key: ["queue", "key", "turn"] }),
   options: table<Partial<JobSettings> & { readonly queue: string }>()({ key: "queue" }),
   ...leaseTables,
-};
+});
 
 export type QueueTables = TablesOf<typeof queueTables>;
 

@@ -42,6 +42,13 @@ export function sizeOfLine({ blocked, delayed, waiting, active, dead, completed 
   return blocked + delayed + waiting + active + dead + completed;
 }
 
+/** A row stores the names of its fields, and a completed one stays for long. */
+function trimmed<Row extends Task>(task: Row): Row {
+  const row: Partial<Row> = {};
+  for (const field in task) if (task[field] !== undefined) row[field] = task[field];
+  return row as Row;
+}
+
 /** @typeParam Taken what a worker gets of a task */
 export abstract class Line<Row extends Task = Task, Taken = unknown> {
   readonly row: LineRow;
@@ -220,7 +227,7 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
   }
 
   #flush(): void {
-    for (const task of this.#open.values()) this.#tasks.put(task);
+    for (const task of this.#open.values()) this.#tasks.put(task.stage === "completed" ? trimmed(task) : task);
   }
 
   #activate(task: Row, lease: Lease, hold: number): void {

@@ -6,7 +6,7 @@ import { headOf, keySumOf, maxInlineBytes } from "./database.ts";
 
 export class Changes {
   readonly #statements: Readonly<
-    Record<"head" | "set" | "delete" | "addLarge" | "deleteLarge" | "deleteAny", StatementSync>
+    Record<"head" | "set" | "has" | "delete" | "addLarge" | "deleteLarge" | "deleteAny", StatementSync>
   >;
 
   constructor(database: DatabaseSync) {
@@ -17,6 +17,7 @@ export class Changes {
       set: database.prepare(`INSERT OR FAIL INTO rows VALUES (?, ?, ?, ?)
         ON CONFLICT DO UPDATE SET checksum = excluded.checksum, value = excluded.value WHERE ${isInline}`),
       delete: database.prepare(`DELETE FROM rows WHERE key = ? AND ${isInline}`),
+      has: database.prepare("SELECT 1 FROM rows WHERE key = ?"),
       addLarge: database.prepare("INSERT INTO large (value) VALUES (?)"),
       deleteLarge: database.prepare("DELETE FROM large WHERE id = (SELECT value FROM rows WHERE key = ?)"),
       deleteAny: database.prepare("DELETE FROM rows WHERE key = ?"),
@@ -36,7 +37,9 @@ export class Changes {
   }
 
   delete(key: Uint8Array): void {
-    if (this.#statements.delete.run(key).changes === 0) this.#deleteLarge(key);
+    const { has, delete: deleteInline } = this.#statements;
+    // Many rows come and go between two commits.
+    if (has.get(key) !== undefined && deleteInline.run(key).changes === 0) this.#deleteLarge(key);
   }
 
   /** @throws DecodeError */

@@ -8,6 +8,7 @@ import { isUint8Array } from "node:util/types";
 import { checksumOfRow } from "../block.ts";
 import { RowsDamaged, type Position, type Row } from "../row-store.ts";
 import { keySumOf, positionIn } from "./database.ts";
+import type { EmptyRanges } from "./empty-ranges.ts";
 
 /** A range ends early when its values have this size. */
 const maxRangeBytes = 1024 * 1024;
@@ -17,11 +18,13 @@ type Columns = readonly unknown[];
 
 export class Queries {
   readonly #path: string;
+  readonly #empty: EmptyRanges | undefined;
   readonly #statements: Readonly<
     Record<"head" | "row" | "large" | "keyFrom" | "keyBefore" | "rowsFrom" | "rowsBefore", StatementSync>
   >;
 
-  constructor(database: DatabaseSync, path: string) {
+  /** @param empty only for a connection that does not write */
+  constructor(database: DatabaseSync, path: string, empty?: EmptyRanges) {
     const prepare = (sql: string): StatementSync => {
       const statement = database.prepare(sql);
       statement.setReturnArrays(true);
@@ -30,6 +33,7 @@ export class Queries {
     const from = "FROM rows WHERE key >= ? ORDER BY key";
     const before = "FROM rows WHERE key < ? ORDER BY key DESC";
     this.#path = path;
+    this.#empty = empty;
     this.#statements = {
       head: prepare("SELECT position FROM head"),
       row: prepare("SELECT checksum, value FROM rows WHERE key = ?"),
@@ -42,27 +46,32 @@ export class Queries {
   }
 
   position(): Position {
-    return positionIn(columnsOf(this.#statements.head.get())?.[0], this.#path);
+    const position = positionIn(columnsOf(this.#statements.head.get())?.[0], this.#path);
+    this.#empty?.follow(position);
+    return position;
   }
 
   get(key: string): Row | undefined {
+    if (this.#empty?.covers(key, key) === true) return undefined;
     const { row, keyFrom, keyBefore } = this.#statements;
     const bytes = Buffer.from(key, "latin1");
     const found = columnsOf(row.get(bytes));
     if (found !== undefined) return this.#rowOf(key, bytes, found[0], found[1]);
-    checkKey(keyFrom, bytes);
-    checkKey(keyBefore, bytes);
+    const after = neighbour(keyBefore, bytes);
+    const before = neighbour(keyFrom, bytes);
+    this.#empty?.add(after, before);
     return undefined;
   }
 
   /** See `RowView`. @param to undefined for no end, unless `isReverse` */
   range(from: string, to: string | undefined, limit: number, isReverse: boolean): Row[] {
+    if (to !== undefined && this.#empty?.covers(from, to) === true) return [];
     const { rowsFrom, rowsBefore, keyFrom, keyBefore } = this.#statements;
     const start = Buffer.from(isReverse ? (to ?? "") : from, "latin1");
     const rows: Row[] = [];
     let sizeBytes = 0;
     if (limit <= 0) return rows;
-    checkKey(isReverse ? keyFrom : keyBefore, start);
+    const behind = neighbour(isReverse ? keyFrom : keyBefore, start);
     for (const found of (isReverse ? rowsBefore : rowsFrom).iterate(start)) {
       const [stored, keySum, checksum, value] = columnsOf(found) ?? [];
       const bytes = checkedKey(stored, keySum);
@@ -70,6 +79,7 @@ export class Queries {
       const last = rows.at(-1)?.key;
       if (last !== undefined && (isReverse ? key >= last : key <= last))
         throw new RowsDamaged("its keys are out of order");
+      if (last === undefined && !isReverse && key !== from) this.#empty?.add(behind, key);
       if (key < from || (to !== undefined && key >= to)) break;
       const row = this.#rowOf(key, bytes, checksum, value);
       sizeBytes += row.value.length;
@@ -91,9 +101,10 @@ function columnsOf(row: object | undefined): Columns | undefined {
   return row as Columns | undefined;
 }
 
-function checkKey(search: StatementSync, key: Uint8Array): void {
+/** @throws RowsDamaged */
+function neighbour(search: StatementSync, key: Uint8Array): string | undefined {
   const found = columnsOf(search.get(key));
-  if (found !== undefined) checkedKey(found[0], found[1]);
+  return found && byteString(checkedKey(found[0], found[1]));
 }
 
 function checkedKey(key: unknown, keySum: unknown): Uint8Array {

@@ -3,6 +3,7 @@ import { isThere } from "@synod/storage/internal";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { noRows, type RowSource, type RowView } from "../row-store.ts";
 import { connect, failureOf, guarded } from "./database.ts";
+import { EmptyRanges } from "./empty-ranges.ts";
 import { Queries } from "./queries.ts";
 
 /** Each commit empties this cache, and the system has one of its own. */
@@ -52,7 +53,7 @@ export class RowReader implements RowSource {
     if (!isThere(this.place)) return undefined;
     const database = connect(this.place, cacheKibibytes, true);
     try {
-      const queries = new Queries(database, this.place);
+      const queries = new Queries(database, this.place, new EmptyRanges());
       return { database, queries, begin: database.prepare("BEGIN"), end: database.prepare("ROLLBACK") };
     } catch (failure) {
       database.close();

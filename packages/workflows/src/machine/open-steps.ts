@@ -15,6 +15,21 @@ export function nextOrder(run: StoredRun): number {
   return (run.news = (run.news ?? 0) + 1);
 }
 
+/** The open step that is in the run's own row. */
+export function ownStepOf({
+  token,
+  stepKey: key,
+  stepNumber = 0,
+  stepStartedAt = 0,
+}: Readonly<StoredRun>): StoredStep | undefined {
+  return key === undefined ? undefined : { token, key, number: stepNumber, startedAt: stepStartedAt, revision: 0 };
+}
+
+/** The number of its other open steps. */
+export function stepRowsOf({ steps = 0, stepKey }: Readonly<StoredRun>): number {
+  return steps - Number(stepKey !== undefined);
+}
+
 export class OpenSteps {
   readonly #tables: WorkflowTables;
   readonly #run: StoredRun;
@@ -31,8 +46,9 @@ export class OpenSteps {
   }
 
   get(key: string): StoredStep | undefined {
-    const { token, steps = 0 } = this.#run;
-    return steps === 0 ? undefined : this.#tables.steps.get([token, key]);
+    const run = this.#run;
+    if (key === run.stepKey) return ownStepOf(run);
+    return stepRowsOf(run) === 0 ? undefined : this.#tables.steps.get([run.token, key]);
   }
 
   /** @throws RangeError */
@@ -43,8 +59,10 @@ export class OpenSteps {
   }
 
   all(): StoredStep[] {
-    const { token, steps = 0 } = this.#run;
-    return steps === 0 ? [] : [...this.#tables.steps.rows([token])];
+    const run = this.#run;
+    const own = ownStepOf(run);
+    const others = stepRowsOf(run) === 0 ? [] : [...this.#tables.steps.rows([run.token])];
+    return own === undefined ? others : [own, ...others];
   }
 
   /** @throws RangeError */
@@ -52,14 +70,13 @@ export class OpenSteps {
     const run = this.#run;
     if (this.get(key) !== undefined) throw new RangeError(`the run ${run.id} has asked twice for ${key}`);
     run.steps = (run.steps ?? 0) + 1;
-    return this.#tables.steps.put({
-      token: run.token,
-      key,
-      startedAt,
-      revision: run.revision,
-      number: nextOrder(run),
-      ...fields,
-    });
+    const step = { token: run.token, key, startedAt, revision: run.revision, number: nextOrder(run), ...fields };
+    if (run.stepKey !== undefined || fields !== undefined || !key.startsWith("step "))
+      return this.#tables.steps.put(step);
+    run.stepKey = key;
+    run.stepNumber = step.number;
+    run.stepStartedAt = startedAt;
+    return step;
   }
 
   /** Gives the step news from this time on, in place of those that it had. Without a time, it has none. */
@@ -84,7 +101,8 @@ export class OpenSteps {
       this.#tables.listeners.delete([token, key]);
       run.listeners = (run.listeners ?? 0) - 1;
     }
-    this.#tables.steps.delete([token, key]);
+    if (key === run.stepKey) this.#dropOwn();
+    else this.#tables.steps.delete([token, key]);
     run.steps = (run.steps ?? 0) - 1;
   }
 
@@ -93,9 +111,16 @@ export class OpenSteps {
   }
 
   #replace(old: StoredStep, step: StoredStep): void {
+    if (old.key === this.#run.stepKey) this.#dropOwn();
     this.#setAgenda(old, false);
     this.#tables.steps.put(step);
     this.#setAgenda(step, true);
+  }
+
+  #dropOwn(): void {
+    this.#run.stepKey = undefined;
+    this.#run.stepNumber = undefined;
+    this.#run.stepStartedAt = undefined;
   }
 
   #setAgenda({ token, key, at, order = 0, isListening = false }: StoredStep, isListed: boolean): void {

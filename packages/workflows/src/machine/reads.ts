@@ -5,6 +5,7 @@ import { answeredWaits, newsOf } from "./arrivals.ts";
 import { sizeOfStep, type News, type OpenStep, type RunName, type RunState, type StepOutcome } from "./history.ts";
 import { outcomeOfRun } from "./lifecycle.ts";
 import { workflowLimits } from "./limits.ts";
+import { ownStepOf, stepRowsOf } from "./open-steps.ts";
 import { pagesFrom } from "./stored-history.ts";
 import type { StoredRun, StoredStep, StoredWorkflow, WorkflowTables } from "./tables.ts";
 
@@ -117,6 +118,8 @@ export function pageOf(tables: WorkflowTables, run: Readonly<StoredRun>, cursor:
     open.push(shown(step, nowMs, answered.includes(step.key)));
     sizeBytes += sizeOfStep(step.key);
   }
+  const own = next === undefined ? ownStepOf(run) : undefined;
+  if (own !== undefined) open.push(shown(own, nowMs, false));
   const { token, hold, revision, isCancelling = false } = run;
   const news = next === undefined && knownRevision !== undefined ? newsOf(tables, run, nowMs) : undefined;
   const signals = next === undefined && knownRevision === undefined ? signalNamesOf(tables, run) : [];
@@ -127,10 +130,11 @@ export function pageOf(tables: WorkflowTables, run: Readonly<StoredRun>, cursor:
 /** A child does not change while it is open. So waking a run with thousands of them reads none. */
 function* stepsFrom(
   { steps }: WorkflowTables,
-  { token, steps: count = 0, childrenAt = Infinity }: Readonly<StoredRun>,
+  run: Readonly<StoredRun>,
   { key: from = "", knownRevision = 0 }: RunCursor,
 ): Generator<StoredStep, undefined> {
-  if (count === 0) return undefined;
+  const { token, childrenAt = Infinity } = run;
+  if (stepRowsOf(run) === 0) return undefined;
   const knowsChildren = knownRevision >= childrenAt;
   if (knowsChildren && from < childKeys.from) yield* steps.rows([token], { from, to: childKeys.from });
   yield* steps.rows([token], { from: knowsChildren && from < childKeys.to ? childKeys.to : from });

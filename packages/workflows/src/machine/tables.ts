@@ -3,7 +3,7 @@
  * history, and what the run waits for. They begin with its token, so those of one run lie together.
  */
 import { byStage, lines, type Task } from "@synod/jobs/internal";
-import { table, withLargeRows, type BuiltInContext, type TablesOf } from "@synod/machines/internal";
+import { builtInTables, table, type BuiltInContext, type TablesOf } from "@synod/machines/internal";
 import type { FailedStep, OpenStep, RunName, RunState, StoredSignal } from "./history.ts";
 
 /** Times are in milliseconds since 1970. Most runs sleep or have ended, so what only some need is optional. */
@@ -23,8 +23,13 @@ export interface StoredRun extends Task {
   paged?: number | undefined;
   /** The size of its outcomes and signals. */
   sizeBytes: number;
-  /** The numbers of its rows in these tables, so that most commands need not look there. */
+  /** The number of its open steps. */
   steps?: number;
+  /** One of them, if that is a first attempt under way. Most runs have no other, and so need no row for it. */
+  stepKey?: string | undefined;
+  stepNumber?: number | undefined;
+  stepStartedAt?: number | undefined;
+  /** The numbers of its rows in these tables, so that most commands need not look there. */
   agenda?: number;
   listeners?: number;
   signals?: number;
@@ -137,18 +142,16 @@ export interface Alerts {
   readonly pauses: number;
 }
 
-export const workflowTables = {
-  runs: withLargeRows(
-    table<StoredRun>()({
-      key: ["queue", "id"],
-      indexes: { byStage, byState: ["queue", "state", "startedAt", "number"] },
-    }),
-  ),
-  pages: withLargeRows(table<HistoryPage>()({ key: ["token", "end"] })),
+export const workflowTables = builtInTables({
+  runs: table<StoredRun>()({
+    key: ["queue", "id"],
+    indexes: { byStage, byState: ["queue", "state", "startedAt", "number"] },
+  }),
+  pages: table<HistoryPage>()({ key: ["token", "end"] }),
   steps: table<StoredStep>()({ key: ["token", "key"] }),
   agenda: table<AgendaItem>()({ key: ["token", "at", "order"] }),
   listeners: table<Listener>()({ key: ["token", "key"] }),
-  signals: withLargeRows(table<SignalRow>()({ key: ["token", "name", "order"] })),
+  signals: table<SignalRow>()({ key: ["token", "name", "order"] }),
   children: table<Relative>()({ key: ["token", "relative"] }),
   waiters: table<Relative>()({ key: ["token", "relative", "key"] }),
   failedSteps: table<FailedStepRow>()({ key: ["token", "order"] }),
@@ -156,7 +159,7 @@ export const workflowTables = {
   workflows: table<StoredWorkflow>()({ key: "name" }),
   codes: table<StoredCode>()({ key: ["workflow", "code"] }),
   alerts: table<Alerts>()({ key: "workflow" }),
-};
+});
 
 export type WorkflowTables = TablesOf<typeof workflowTables>;
 
