@@ -8,6 +8,7 @@
 import { promiseHooks } from "node:v8";
 
 interface Vertex {
+  readonly graph: PromiseGraph;
   /** The promise whose `then` has made it. For the promise that an `await` makes, that of the async function. */
   readonly parent: Vertex | undefined;
   /** The promises that its outcome goes to. */
@@ -17,6 +18,29 @@ interface Vertex {
   isSettled: boolean;
   /** It is the result of a combinator, and so may settle before its members. */
   isJoint: boolean;
+  /** The function may leave it alone, even if it is rejected. */
+  isExcused: boolean;
+}
+
+/** Its constructor returns the given object, so a subclass adds its private fields to that. */
+class Given {
+  constructor(object: object) {
+    return object;
+  }
+}
+
+/** Keeps a vertex in its promise. A weak map would cost each garbage collection much time. */
+class Stamped extends Given {
+  readonly #vertex: Vertex;
+
+  constructor(promise: Promise<unknown>, vertex: Vertex) {
+    super(promise);
+    this.#vertex = vertex;
+  }
+
+  static vertexOf(promise: object, graph: PromiseGraph): Vertex | undefined {
+    return #vertex in promise && promise.#vertex.graph === graph ? promise.#vertex : undefined;
+  }
 }
 
 /** `await` and the combinators call `then` only on promises of another class, and only that call shows who waits. */
@@ -30,9 +54,7 @@ const combinators = ["all", "allSettled", "any", "race"] as const;
 
 export class PromiseGraph {
   static #endTurn: (() => void) | undefined;
-  readonly #vertices = new WeakMap<Promise<unknown>, Vertex>();
   readonly #rejections = new Map<Vertex, unknown>();
-  readonly #excused = new WeakSet<Vertex>();
   /** The promise that takes the outcome of another in the present microtask. */
   #adopter: Vertex | undefined;
   /** The promises that the present call of a combinator has made. */
@@ -56,12 +78,12 @@ export class PromiseGraph {
   }
 
   isAwaited(promise: Promise<unknown>): boolean {
-    return (this.#vertices.get(promise)?.consumers.length ?? 0) > 0;
+    return (this.#vertexOf(promise)?.consumers.length ?? 0) > 0;
   }
 
   /** Whether all that waits for a pending promise leads into races that are over. */
   hasLost(promise: Promise<unknown>): boolean {
-    const first = this.#vertices.get(promise);
+    const first = this.#vertexOf(promise);
     if (first === undefined) return false;
     const reached = new Set([first]);
     for (const { consumers } of reached) {
@@ -74,8 +96,8 @@ export class PromiseGraph {
 
   /** The function may leave this promise alone, even if it is rejected. */
   excuse(promise: Promise<unknown>): void {
-    const vertex = this.#vertices.get(promise);
-    if (vertex !== undefined) this.#excused.add(vertex);
+    const vertex = this.#vertexOf(promise);
+    if (vertex !== undefined) vertex.isExcused = true;
   }
 
   /** The errors of the promises that nothing has awaited. */
@@ -88,7 +110,7 @@ export class PromiseGraph {
       if (!this.#isBusy && Object.getPrototypeOf(promise) === Promise.prototype) this.#add(promise, parent);
     },
     before: (promise: Promise<unknown>): void => {
-      const vertex = this.#vertices.get(promise);
+      const vertex = this.#vertexOf(promise);
       if (vertex === undefined) return;
       const isHandler = vertex.hasHandler && vertex.parent?.isSettled !== false;
       vertex.hasHandler = false;
@@ -97,11 +119,23 @@ export class PromiseGraph {
     after: (): void => (this.#adopter = undefined),
   };
 
+  #vertexOf(promise: Promise<unknown>): Vertex | undefined {
+    return Stamped.vertexOf(promise, this);
+  }
+
   #add(promise: Promise<unknown>, parentPromise: Promise<unknown> | undefined): void {
-    const parent = parentPromise && this.#vertices.get(parentPromise);
+    const parent = parentPromise && this.#vertexOf(parentPromise);
     const hasHandler = parentPromise !== undefined;
-    const vertex: Vertex = { parent, consumers: [], hasHandler, isSettled: false, isJoint: false };
-    this.#vertices.set(promise, vertex);
+    const vertex: Vertex = {
+      graph: this,
+      parent,
+      consumers: [],
+      hasHandler,
+      isSettled: false,
+      isJoint: false,
+      isExcused: false,
+    };
+    void new Stamped(promise, vertex);
     if (parent !== undefined) {
       parent.consumers.push(vertex);
       this.#made?.push(vertex);
@@ -120,7 +154,7 @@ export class PromiseGraph {
   #noteRejection(vertex: Vertex, error: unknown): void {
     vertex.isSettled = true;
     vertex.consumers = vertex.consumers.filter(mayConsume);
-    if (vertex.consumers.length === 0 && !this.#excused.has(vertex)) this.#rejections.set(vertex, error);
+    if (vertex.consumers.length === 0 && !vertex.isExcused) this.#rejections.set(vertex, error);
   }
 
   #wrapped(original: Combinator): Combinator {
@@ -129,7 +163,7 @@ export class PromiseGraph {
       const made: Vertex[] = (this.#made = []);
       const result = original.call(constructor, members);
       this.#made = outer;
-      const joint = this.#vertices.get(result);
+      const joint = this.#vertexOf(result);
       if (joint === undefined) return result;
       joint.isJoint = true;
       for (const vertex of made) vertex.consumers.push(joint);
