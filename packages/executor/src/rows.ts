@@ -173,8 +173,17 @@ export class Rows {
     this.#write(this.#known(key) ?? newEntry(key, undefined), value);
   }
 
-  /** The rows from `from` on and before `to`. It sees the writes that are made while it runs, and leaves the cache as it is. */
-  *scan(from: string, to: string, isReverse = false): Generator<Cell & { readonly value: string }, undefined> {
+  /**
+   * The rows from `from` on and before `to`. It sees the writes that are made while it runs.
+   *
+   * @param isCached for a caller that is likely to write these rows. Other scans leave the cache as it is.
+   */
+  *scan(
+    from: string,
+    to: string,
+    isReverse = false,
+    isCached = false,
+  ): Generator<Cell & { readonly value: string }, undefined> {
     /** The key that it has passed last, unless it has moved `from` or `to` since. */
     let last: string | undefined;
     /** Where the keys without a row have begun, and how many deleted rows it has met there. */
@@ -188,7 +197,7 @@ export class Rows {
       const changed = this.#nextChanged(last, from, to, isReverse);
       const isStored =
         row !== undefined && (changed === undefined || (isReverse ? row.key > changed.key : row.key < changed.key));
-      const next = isStored && row !== undefined ? (this.#recent.get(row.key) ?? newEntry(row.key, row)) : changed;
+      const next = isStored && row !== undefined ? this.#scanned(row, isCached) : changed;
       if (next === undefined || hasValue(next)) {
         if (deleted >= minGapRows) this.#gaps.add(isReverse ? to : gapEdge, isReverse ? gapEdge : from);
         if (next === undefined) return undefined;
@@ -321,6 +330,11 @@ export class Rows {
   #entryOf(key: string): Entry {
     if (this.#last?.key === key) return this.#last;
     return (this.#last = this.#known(key) ?? this.#load(key));
+  }
+
+  #scanned(row: Row, isCached: boolean): Entry {
+    if (isCached) return this.#known(row.key) ?? this.#cache(newEntry(row.key, row));
+    return this.#recent.get(row.key) ?? newEntry(row.key, row);
   }
 
   #load(key: string): Entry {

@@ -11,5 +11,5 @@ export { encodeRule, nextTime, type Rule } from "./machine/rules.ts";
 export { schedules, type ScheduledWorkflows, type ScheduleSummary } from "./machine/schedules.ts";
 export { Leases, type Lease, type LeaseName, type Worker } from "./tasks/leases.ts";
 export { Line, lines, newLine, type LineRow } from "./tasks/line.ts";
-export { backoffAfter, byStage, newTask, type Task } from "./tasks/task.ts";
+export { backoffAfter, byStage, newTask, taskColumns, type Task } from "./tasks/task.ts";
 export { checkLease, work, type Assignment, type TakenTask, type WorkerReport } from "./tasks/work.ts";

@@ -3,7 +3,7 @@ import type { Need } from "./calls.ts";
 import { defineMachine } from "./definition.ts";
 import type { CommandContext, ErrorClasses, MachineDefinition, MachineOptions, QueryContext } from "./definition.ts";
 import type { AnswerOf, InputOf, NamesOf } from "./inferred.ts";
-import type { TableDefinitions, TablesOf } from "./table-types.ts";
+import type { TableDefinition, TableDefinitions, TablesOf } from "./table-types.ts";
 import type { FittingTimers } from "./timer-types.ts";
 
 /** @typeParam Figures what all built-in machines of an executor together tell operators */
@@ -89,4 +89,20 @@ export function builtInTables<Tables extends TableDefinitions>(tables: Tables): 
   return Object.fromEntries(
     Object.entries(tables).map(([name, each]) => [name, { ...each, isBuiltIn: true }]),
   ) as Tables;
+}
+
+type FieldOf<Definition> = Definition extends TableDefinition<infer Row> ? keyof Row : never;
+
+/** Stores the rows of a busy table without the names of their fields. It must list all of these, and a later version can only add to the end. */
+export function withColumns<
+  Definition extends TableDefinition,
+  const Columns extends readonly (FieldOf<Definition> & string)[],
+>(
+  definition: Definition,
+  columns: Columns &
+    ([FieldOf<Definition>] extends [Columns[number]]
+      ? unknown
+      : { readonly lacks: Exclude<FieldOf<Definition>, Columns[number]> }),
+): Definition {
+  return { ...definition, columns };
 }

@@ -2,6 +2,7 @@
 export {
   defineBuiltIn,
   builtInTables,
+  withColumns,
   type BuiltInContext,
   type BuiltInMachine,
   type ContextTools,

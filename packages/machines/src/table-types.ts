@@ -52,6 +52,8 @@ export interface TableDefinition<Row = unknown, Input = unknown, Options = unkno
   readonly migrate: Readonly<Record<number, RowConversion>>;
   /** See `builtInTables`. */
   readonly isBuiltIn?: boolean;
+  /** See `withColumns`. */
+  readonly columns?: readonly string[];
   /** Only for TypeScript. */
   readonly types?: { readonly row: Row; readonly input: Input; readonly options: Options };
 }

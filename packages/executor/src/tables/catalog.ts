@@ -37,6 +37,8 @@ export interface TableRecord {
   readonly name: string;
   readonly key: readonly string[];
   readonly indexes: readonly IndexRecord[];
+  /** See `column-bytes.ts`. */
+  readonly columns?: readonly string[] | undefined;
   /** The conversions in its `migrate`, by `nameOfStep`. */
   readonly steps: readonly string[];
   readonly pass: Pass | undefined;

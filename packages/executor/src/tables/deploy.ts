@@ -21,12 +21,13 @@ export function tablesFor(catalog: Catalog, code: MachineDefinition): StoredTabl
   return new Map(records.map((record) => [record.name, new StoredTable(catalog.rows, record, code)]));
 }
 
-function fits({ name, key, indexes, steps, pass }: TableRecord, code: MachineDefinition): boolean {
+function fits({ name, key, indexes, columns = [], steps, pass }: TableRecord, code: MachineDefinition): boolean {
   const definition = Object.hasOwn(code.tables, name) ? code.tables[name] : undefined;
   const conversions = conversionsOf(code, name);
   return (
     definition !== undefined &&
     isSameList(key, definition.key) &&
+    isSameList(columns, definition.columns ?? []) &&
     indexes.length === definition.indexes.length &&
     indexes.every((index) => definition.indexes.some((other) => isSameIndex(index, other))) &&
     [...conversions].every((step) => steps.includes(nameOfStep(step))) &&
@@ -70,12 +71,13 @@ function created(
   catalog: Catalog,
   code: MachineDefinition,
   name: string,
-  { key, indexes }: TableDefinition,
+  { key, indexes, columns }: TableDefinition,
 ): TableRecord {
   return {
     id: catalog.newId(),
     name,
     key,
+    columns,
     indexes: indexes.map((index) => ({ ...index, id: catalog.newId(), isReady: true })),
     steps: Array.from(conversionsOf(code, name), nameOfStep),
     pass: undefined,
@@ -94,6 +96,12 @@ function changed(
     throw new TypeError(
       `the rows of the table ${name} have the key ${old.key.join(", ")}; keep it, or copy them into a new table`,
     );
+  const { columns } = definition;
+  if (
+    (old.columns === undefined) !== (columns === undefined) ||
+    old.columns?.some((each, at) => each !== columns?.[at])
+  )
+    throw new TypeError(`the table ${name} has rows, so its columns can only be added to`);
   const conversions = conversionsOf(code, name);
   const pending = old.pass?.steps ?? [];
   const lacking = pending.find((version) => !conversions.has(version));
@@ -125,7 +133,7 @@ function changed(
     : hasWork
       ? old.pass
       : undefined;
-  return { ...old, indexes, steps: Array.from(conversions, nameOfStep), pass };
+  return { ...old, columns, indexes, steps: Array.from(conversions, nameOfStep), pass };
 }
 
 function withFirstRows(table: StoredTable, count: number, notify: (notice: string) => void): TableRecord {

@@ -95,7 +95,7 @@ export class Index {
   /** A subscription depends only on the part of the range that it has walked through. */
   *#cells({ start }: Ordering, { from, to, isReverse }: KeyRange): Generator<Cell, undefined> {
     const read = this.#access.reads?.addRange(start + from, start + to);
-    for (const cell of this.#table.rows.scan(start + from, start + to, isReverse)) {
+    for (const cell of this.#table.rows.scan(start + from, start + to, isReverse, this.#access.mayWrite)) {
       if (read !== undefined) Object.assign(read, isReverse ? { from: cell.key } : { to: `${cell.key}\0` });
       yield cell;
     }

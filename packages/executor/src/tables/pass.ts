@@ -4,7 +4,7 @@ import type { Cell } from "../rows.ts";
 import type { Pass, TableRecord } from "./catalog.ts";
 import { duplicatesAdvice } from "./handles.ts";
 import { afterAll, showValues } from "./keys.ts";
-import { storedRow, type EncodedRow } from "./row-bytes.ts";
+import type { EncodedRow } from "./row-bytes.ts";
 import type { StoredTable } from "./stored-table.ts";
 
 export interface PassHost {
@@ -26,7 +26,7 @@ export function continuePass(table: StoredTable, { next, rows, steps }: Pass, ho
       visit(table, cell, pass.next, host);
     } catch (failure) {
       table.rows.requireSound();
-      const key = showValues(ordering.valuesOf(storedRow(cell, cell.value)));
+      const key = showValues(ordering.valuesOf(table.storedRow(cell, cell.value)));
       return {
         ...record,
         pass: { ...pass, obstacle: `the row ${key} of ${record.name} fails: ${messageOf(failure)}` },
@@ -40,7 +40,7 @@ export function continuePass(table: StoredTable, { next, rows, steps }: Pass, ho
 function visit(table: StoredTable, cell: Cell & { readonly value: string }, key: string, host: PassHost): void {
   const { value } = cell;
   const next = table.isOld(value) ? host.convert(key, () => table.convert(cell.key, value)) : undefined;
-  const row = next?.row ?? storedRow(cell, value);
+  const row = next?.row ?? table.storedRow(cell, value);
   const filling = table.indexes.filter(({ record }) => !record.isReady);
   const entries = filling.map((index) => ({ index, indexed: index.indexed(row) }));
   if (next !== undefined) table.store(cell.key, next);

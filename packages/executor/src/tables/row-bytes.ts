@@ -4,7 +4,6 @@
  *     row   the version of the machine that wrote it, in decimal digits | ":" | value
  */
 import { exactKindOf, flatCopyOf, freeze, isObject, textOfValue, valueOfText } from "@synod/values/internal";
-import type { Cell } from "../rows.ts";
 import { showValues } from "./keys.ts";
 import type { Fields } from "./ordering.ts";
 
@@ -48,12 +47,4 @@ export function versionOf(text: string): number {
 export function decodeRow(text: string): Fields {
   // Only objects are stored.
   return valueOfText(text.slice(text.indexOf(":") + 1)) as Fields;
-}
-
-/** Frozen, and not converted. */
-export function storedRow(cell: Cell, text: string): Fields {
-  if (cell.decoded !== undefined) return cell.decoded as Fields;
-  const row = decodeRow(text);
-  if (freeze(row)) cell.decoded = row;
-  return row;
 }

@@ -1,11 +1,13 @@
 /** Reads and writes the rows of one table, and keeps its indexes. A key is the bytes of its values. */
 import type { MachineDefinition, RowConversion, StandardSchema } from "@synod/machines/internal";
+import { freeze } from "@synod/values/internal";
 import type { Cell, Rows } from "../rows.ts";
 import type { TableRecord } from "./catalog.ts";
+import { Columns } from "./column-bytes.ts";
 import { conversionsOf, converted } from "./conversion.ts";
 import { bytesOfValue, showValues } from "./keys.ts";
 import { Ordering, type Fields } from "./ordering.ts";
-import { decodeRow, encodeRow, storedRow, versionOf, type EncodedRow } from "./row-bytes.ts";
+import { decodeRow, encodeRow, versionOf, type EncodedRow } from "./row-bytes.ts";
 import { StoredIndex, type Indexed } from "./stored-index.ts";
 
 export class StoredTable {
@@ -16,6 +18,7 @@ export class StoredTable {
   readonly schema: StandardSchema | undefined;
   readonly #version: number;
   readonly #maxRowBytes: number | undefined;
+  readonly #columns: Columns | undefined;
   /** The conversions that some rows may still need, beginning with the earliest. */
   readonly #steps: readonly (readonly [version: number, step: RowConversion])[];
   /** The same string is quicker to find than an equal one. */
@@ -31,6 +34,7 @@ export class StoredTable {
     this.ordering = new Ordering(rows, id, name, key, false, !isBuiltIn);
     this.indexes = indexes.map((index) => new StoredIndex(rows, record, index, !isBuiltIn));
     this.schema = code?.tables[name]?.schema;
+    this.#columns = record.columns && new Columns(record.columns);
     this.#version = code?.version ?? 0;
     this.#maxRowBytes = isBuiltIn ? Infinity : undefined;
     const steps =
@@ -49,7 +53,15 @@ export class StoredTable {
   rowOf(cell: Cell): Fields | undefined {
     const { value } = cell;
     if (value === undefined) return undefined;
-    return this.isOld(value) ? this.convert(cell.key, value).row : storedRow(cell, value);
+    return this.isOld(value) ? this.convert(cell.key, value).row : this.storedRow(cell, value);
+  }
+
+  /** Frozen, and not converted. */
+  storedRow(cell: Cell, text: string): Fields {
+    if (cell.decoded !== undefined) return cell.decoded as Fields;
+    const row = this.#decode(text);
+    if (freeze(row)) cell.decoded = row;
+    return row;
   }
 
   isOld(text: string): boolean {
@@ -59,7 +71,7 @@ export class StoredTable {
   /** @param storedKey that of its cell */
   convert(storedKey: string, text: string): EncodedRow {
     const { name } = this.record;
-    let row = decodeRow(text);
+    let row = this.#decode(text);
     const values = this.ordering.valuesOf(row);
     for (const [version, step] of this.#steps) if (version > versionOf(text)) row = converted(row, step, name);
     const encoded = this.encode(row);
@@ -71,6 +83,7 @@ export class StoredTable {
 
   /** @throws TypeError, RangeError */
   encode(row: unknown): EncodedRow {
+    if (this.#columns !== undefined) return this.#columns.encode(row as Fields, this.#version);
     return encodeRow(row, this.#version, this.record.name, this.#maxRowBytes);
   }
 
@@ -83,7 +96,7 @@ export class StoredTable {
   write(key: string, cell: Cell, next: EncodedRow | undefined): void {
     const { value } = cell;
     if (value !== undefined && next !== undefined && this.indexes.length === 0) return this.store(cell.key, next);
-    const old = value === undefined ? undefined : storedRow(cell, value);
+    const old = value === undefined ? undefined : this.storedRow(cell, value);
     this.rows.atomically(() => {
       for (const index of this.indexes) this.#reindex(index, key, cell, old, next?.row);
       this.store(cell.key, next);
@@ -95,6 +108,10 @@ export class StoredTable {
   /** Leaves the indexes and counters as they are. */
   store(storedKey: string, next: EncodedRow | undefined): void {
     this.rows.set(storedKey, next?.text, next?.isImmutable === true ? next.row : undefined);
+  }
+
+  #decode(text: string): Fields {
+    return this.#columns === undefined ? decodeRow(text) : this.#columns.decode(text);
   }
 
   #reindex(index: StoredIndex, key: string, cell: Cell, old: Fields | undefined, row: Fields | undefined): void {

@@ -1,8 +1,8 @@
 /** The tables of the queues, and what a job does in its line. It is blocked while an earlier one with its key is neither completed nor dead. */
-import { builtInTables, table, type TablesOf } from "@synod/machines/internal";
+import { builtInTables, table, withColumns, type TablesOf } from "@synod/machines/internal";
 import { Leases, leaseTables } from "../tasks/leases.ts";
 import { Line, lines, type LineContext } from "../tasks/line.ts";
-import { backoffAfter, byStage, type Task } from "../tasks/task.ts";
+import { backoffAfter, byStage, taskColumns, type Task } from "../tasks/task.ts";
 import type { TakenTask } from "../tasks/work.ts";
 import { defaultJobSettings, type JobSettings } from "./new-job.ts";
 
@@ -32,7 +32,18 @@ export interface Turn {
 }
 
 export const queueTables = builtInTables({
-  jobs: table<StoredJob>()({ key: ["queue", "id"], indexes: { byStage } }),
+  jobs: withColumns(table<StoredJob>()({ key: ["queue", "id"], indexes: { byStage } }), [
+    ...taskColumns,
+    "data",
+    "output",
+    "attempts",
+    "backoffMs",
+    "keepIdMs",
+    "error",
+    "key",
+    "turn",
+    "dueAt",
+  ]),
   lines,
   turns: table<Turn>()({ key: ["queue", "key", "turn"] }),
   options: table<Partial<JobSettings> & { readonly queue: string }>()({ key: "queue" }),

@@ -1,5 +1,5 @@
 /** The leases of all workers, for jobs and for runs, and what the suspects of an instance leave to its other workers. */
-import { requireWhole, table, type BuiltInContext, type TablesOf } from "@synod/machines/internal";
+import { requireWhole, table, withColumns, type BuiltInContext, type TablesOf } from "@synod/machines/internal";
 import { isolationOf, limitOf, type Isolation, type Suspicion } from "./suspicion.ts";
 import { randomId } from "./task.ts";
 
@@ -32,7 +32,16 @@ export interface IsolatedInstance {
 }
 
 export const leaseTables = {
-  leases: table<Lease>()({ key: "lease", indexes: { byInstance: ["instance"] } }),
+  leases: withColumns(table<Lease>()({ key: "lease", indexes: { byInstance: ["instance"] } }), [
+    "lease",
+    "instance",
+    "timeoutMs",
+    "queue",
+    "term",
+    "tasks",
+    "checkedAt",
+    "misses",
+  ]),
   isolated: table<IsolatedInstance>()({ key: "instance" }),
 };
 

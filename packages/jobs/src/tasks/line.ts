@@ -2,7 +2,7 @@
  * The tasks of one queue or workflow during one command. It moves them between their stages, and keeps the counts, the leases and the
  * alarm right. The command changes copies of rows, and `save` stores them.
  */
-import { table, type BuiltInContext, type Table } from "@synod/machines/internal";
+import { table, withColumns, type BuiltInContext, type Table } from "@synod/machines/internal";
 import type { Lease, Leases } from "./leases.ts";
 import { afterLoss } from "./suspicion.ts";
 import { randomId, type Stage, type Task, type TaskTable } from "./task.ts";
@@ -19,7 +19,19 @@ export interface LineRow extends Record<Stage, number> {
   alarmAt: number;
 }
 
-export const lines = table<LineRow>()({ key: "name" });
+export const lines = withColumns(table<LineRow>()({ key: "name" }), [
+  "name",
+  "blocked",
+  "delayed",
+  "waiting",
+  "active",
+  "dead",
+  "completed",
+  "places",
+  "sizeBytes",
+  "alarm",
+  "alarmAt",
+]);
 
 export type LineContext = BuiltInContext<"checkLease" | "alarm">;
 
@@ -40,13 +52,6 @@ export function newLine(name: string): LineRow {
 
 export function sizeOfLine({ blocked, delayed, waiting, active, dead, completed }: Readonly<LineRow>): number {
   return blocked + delayed + waiting + active + dead + completed;
-}
-
-/** A row stores the names of its fields, and a completed one stays for long. */
-function trimmed<Row extends Task>(task: Row): Row {
-  const row: Partial<Row> = {};
-  for (const field in task) if (task[field] !== undefined) row[field] = task[field];
-  return row as Row;
 }
 
 /** @typeParam Taken what a worker gets of a task */
@@ -227,7 +232,7 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
   }
 
   #flush(): void {
-    for (const task of this.#open.values()) this.#tasks.put(task.stage === "completed" ? trimmed(task) : task);
+    for (const task of this.#open.values()) this.#tasks.put(task);
   }
 
   #activate(task: Row, lease: Lease, hold: number): void {

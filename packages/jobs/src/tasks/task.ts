@@ -38,6 +38,8 @@ export interface Task {
 
 export const byStage = ["queue", "stage", "rank", "place"] as const;
 
+export const taskColumns = ["queue", "id", "stage", "rank", "place", "since", "hold", "attempt", "suspicion"] as const;
+
 export type TaskTable<Row extends Task = Task> = Table<
   TableDefinition<
     Row,

@@ -93,13 +93,14 @@ export class LiveFile {
 
   #write(key: string, { block, keyStart, valueStart, end, checksum }: Write): void {
     const { before, sum } = this.#scrub;
+    const bytes = block.subarray(keyStart, valueStart);
     if (key < before) {
-      const old = this.#queries.get(key);
+      const old = this.#queries.find(key, bytes);
       if (old !== undefined) sum.add(old.checksum, sizeOfRow(key.length, old.value.length), -1);
       if (end !== undefined) sum.add(checksum, sizeOfRow(key.length, end - valueStart));
     }
-    if (end === undefined) this.#changes.delete(block.subarray(keyStart, valueStart));
-    else this.#changes.set(block.subarray(keyStart, valueStart), block.subarray(valueStart, end), checksum);
+    if (end === undefined) this.#changes.delete(bytes);
+    else this.#changes.set(bytes, block.subarray(valueStart, end), checksum);
   }
 
   /** SQLite's own checkpoints do not wait. A busy executor always has a view, so they would never reach the end of the log. */

@@ -51,12 +51,18 @@ export class Queries {
     return position;
   }
 
+  /** For a caller that would notice a hidden row by itself. */
+  find(key: string, bytes: Uint8Array): Row | undefined {
+    const found = columnsOf(this.#statements.row.get(bytes));
+    return found && this.#rowOf(key, bytes, found[0], found[1]);
+  }
+
   get(key: string): Row | undefined {
     if (this.#empty?.covers(key, key) === true) return undefined;
-    const { row, keyFrom, keyBefore } = this.#statements;
+    const { keyFrom, keyBefore } = this.#statements;
     const bytes = Buffer.from(key, "latin1");
-    const found = columnsOf(row.get(bytes));
-    if (found !== undefined) return this.#rowOf(key, bytes, found[0], found[1]);
+    const found = this.find(key, bytes);
+    if (found !== undefined) return found;
     const after = neighbour(keyBefore, bytes);
     const before = neighbour(keyFrom, bytes);
     this.#empty?.add(after, before);

@@ -2,8 +2,8 @@
  * The tables of the workflows. A run is one row, which is also its task. A short run needs no other: further rows have the pages of a long
  * history, and what the run waits for. They begin with its token, so those of one run lie together.
  */
-import { byStage, lines, type Task } from "@synod/jobs/internal";
-import { builtInTables, table, type BuiltInContext, type TablesOf } from "@synod/machines/internal";
+import { byStage, lines, taskColumns, type Task } from "@synod/jobs/internal";
+import { builtInTables, table, withColumns, type BuiltInContext, type TablesOf } from "@synod/machines/internal";
 import type { FailedStep, OpenStep, RunName, RunState, StoredSignal } from "./history.ts";
 
 /** Times are in milliseconds since 1970. Most runs sleep or have ended, so what only some need is optional. */
@@ -142,11 +142,22 @@ export interface Alerts {
   readonly pauses: number;
 }
 
+const runColumns = [
+  ...taskColumns,
+  ...(["token", "startedAt", "number", "state", "revision", "entries", "tail", "paged", "sizeBytes"] as const),
+  ...(["steps", "stepKey", "stepNumber", "stepStartedAt", "agenda", "listeners", "signals", "children"] as const),
+  ...(["waiters", "starts", "news", "childrenAt", "startedBy", "isCancelling", "endedAt", "outcome", "error"] as const),
+  ...(["failedBy", "pauses", "pausedBy"] as const),
+] as const;
+
 export const workflowTables = builtInTables({
-  runs: table<StoredRun>()({
-    key: ["queue", "id"],
-    indexes: { byStage, byState: ["queue", "state", "startedAt", "number"] },
-  }),
+  runs: withColumns(
+    table<StoredRun>()({
+      key: ["queue", "id"],
+      indexes: { byStage, byState: ["queue", "state", "startedAt", "number"] },
+    }),
+    runColumns,
+  ),
   pages: table<HistoryPage>()({ key: ["token", "end"] }),
   steps: table<StoredStep>()({ key: ["token", "key"] }),
   agenda: table<AgendaItem>()({ key: ["token", "at", "order"] }),
@@ -156,7 +167,18 @@ export const workflowTables = builtInTables({
   waiters: table<Relative>()({ key: ["token", "relative", "key"] }),
   failedSteps: table<FailedStepRow>()({ key: ["token", "order"] }),
   lines,
-  workflows: table<StoredWorkflow>()({ key: "name" }),
+  workflows: withColumns(table<StoredWorkflow>()({ key: "name" }), [
+    "name",
+    "running",
+    "waiting",
+    "paused",
+    "completed",
+    "failed",
+    "cancelled",
+    "started",
+    "keepMs",
+    "lastCode",
+  ]),
   codes: table<StoredCode>()({ key: ["workflow", "code"] }),
   alerts: table<Alerts>()({ key: "workflow" }),
 });
