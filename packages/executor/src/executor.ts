@@ -10,6 +10,7 @@ import { Commands } from "./commands.ts";
 import { builtInFigures, machineFigures, type Figures } from "./figures.ts";
 import { endOfList, readClock, readItems, writeClock, writeItem } from "./batches/items.ts";
 import { Machines, type FailedBegin } from "./machines.ts";
+import { Conversions } from "./migrations/conversions.ts";
 import { needsCode, Queries, readAsked } from "./queries.ts";
 import { Quota } from "./quota.ts";
 import { isCommand, readRequest, Requests } from "./requests.ts";
@@ -42,6 +43,7 @@ export class Executor<BuiltInFigures extends object = object> {
   readonly #requests: Requests;
   readonly #queries: Queries;
   readonly #tableWork: TableWork;
+  readonly #conversions: Conversions;
   #feed: Uint8Array[] = [];
   /** Whether the feed has brought rows that the machines do not have yet. */
   #hasNews = false;
@@ -76,6 +78,7 @@ export class Executor<BuiltInFigures extends object = object> {
     this.#quota = quota;
     this.#requests = new Requests({ machines, commands, invocations, quota, notify });
     this.#queries = new Queries(machines, invocations, clock, host);
+    this.#conversions = new Conversions(machines, clock, () => host.nowMs(), notify);
     this.#tableWork = new TableWork({ machines, invocations, quota, notify, nowMs: () => host.nowMs() });
   }
 
@@ -146,11 +149,12 @@ export class Executor<BuiltInFigures extends object = object> {
     this.#tableWork.areSummariesOld ||= hasFollowed;
     this.#hasNews = false;
     const isInCharge = turn.epoch > 0;
+    if (isInCharge && !this.#conversions.run())
+      return { ...this.#idle(0), batch: this.#takeBatch(), notices: this.#notices.splice(0) };
     this.#machines.mayBegin = isInCharge;
     this.#unmet = turn.unmet;
     this.#quota.quotaBytes = turn.quotaBytes;
     this.#quota.rowLimitBytes = turn.rowLimitBytes;
-    if (isInCharge) for (const data of this.#machines.loaded) data.moveEarlierTimers(this.#machines.catalog);
     const mayRun = isInCharge && this.#hasCode(this.#machines.outdated);
     const requests = this.#slice(mayRun ? turn.requests : [], (entry) => this.#request(entry));
     // Workers renew their leases before the timers of these run.

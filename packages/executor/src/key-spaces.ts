@@ -11,4 +11,6 @@ export const keySpace = {
   count: "\x05",
   /** By the name of a machine: the head of its timers. */
   timers: "\x06",
+  /** By the name of a machine: how far the data of an earlier release are converted. */
+  conversion: "\x07",
 } as const;

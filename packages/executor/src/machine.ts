@@ -3,9 +3,8 @@ import { partBytes } from "@synod/replica/internal";
 import { Holders, readValue, ValueWriter, applyWrites } from "@synod/values/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { writeSummary, type Summary } from "./batches/items.ts";
-import { EarlierTimers, type TimersRoot } from "./earlier-timers.ts";
 import type { Journal } from "./journal.ts";
-import type { Catalog } from "./tables/catalog.ts";
+import { haveTimersMoved, type TimersRoot } from "./migrations/earlier-timers.ts";
 import { Timers } from "./timers.ts";
 
 export type Roots = [state: object] | [state: object, earlierTimers: TimersRoot];
@@ -69,7 +68,7 @@ export class Machine {
 
   /** Whether it has work for the next turn. */
   get isBusy(): boolean {
-    return this.#rebase !== undefined || this.#journal.hasOldEntries || this.#isBaseOld || this.roots.length > 1;
+    return this.#rebase !== undefined || this.#journal.hasOldEntries || this.#isBaseOld;
   }
 
   get summary(): Summary {
@@ -77,11 +76,11 @@ export class Machine {
     return { version: this.version, sizeBytes: this.sizeBytes, timers };
   }
 
-  /** Called in each turn in charge, before its commands. */
-  moveEarlierTimers(catalog: Catalog): void {
-    if (!(this.timers instanceof EarlierTimers)) return;
-    this.timers.move(catalog);
-    if (this.timers.haveMoved) this.#dropEarlierTimers();
+  /** They are rows now. */
+  dropEarlierTimers(): void {
+    this.roots.length = 1;
+    this.#rebase = undefined;
+    this.#isBaseOld = true;
   }
 
   /** Applies what another executor has added to its journal. */
@@ -128,17 +127,8 @@ export class Machine {
     this.#rebase = undefined;
     this.version = journal.summary.version;
     this.sizeBytes = journal.summary.sizeBytes;
-    const [, root] = this.roots;
-    const earlierTimers = root && new EarlierTimers(journal.rows, this.name, root);
-    this.timers = earlierTimers ?? new Timers(journal.rows, this.name);
-    if (earlierTimers?.haveMoved === true) this.#dropEarlierTimers();
-  }
-
-  #dropEarlierTimers(): void {
-    this.roots.pop();
-    this.timers = new Timers(this.#journal.rows, this.name);
-    this.#rebase = undefined;
-    this.#isBaseOld = true;
+    this.timers = new Timers(journal.rows, this.name);
+    if (this.roots.length > 1 && haveTimersMoved(journal.rows, this.name)) this.dropEarlierTimers();
   }
 
   #apply(writeSets: ByteReader): void {

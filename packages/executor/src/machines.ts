@@ -8,6 +8,7 @@ import { Journal } from "./journal.ts";
 import type { Rows } from "./rows.ts";
 import { Machine, type Roots } from "./machine.ts";
 import { firstState, migratedState } from "./migration.ts";
+import { progressKeyOf } from "./migrations/earlier-timers.ts";
 import type { Invocations } from "./invocations.ts";
 import { Catalog } from "./tables/catalog.ts";
 import { deploy, tablesFor } from "./tables/deploy.ts";
@@ -175,8 +176,9 @@ export class Machines {
     return this.prepare(need);
   }
 
-  /** @throws RefusalError if this node lacks the code */
+  /** @throws RefusalError if this node lacks the code, or the caller is too old */
   require(need: Need): Running {
+    this.#refuseEarlierCaller(need);
     const lacking = this.prepare(need);
     const running = this.find(need);
     if (running !== undefined) return running;
@@ -201,12 +203,35 @@ export class Machines {
     if (!this.#foreign.delete(name)) return false;
     this.catalog.save(name, []);
     new Timers(this.rows, name).drop(this.catalog);
+    this.rows.set(progressKeyOf(name), undefined);
     beginItem(this.#batch, "remove", name);
     return true;
   }
 
   has({ machine, version }: Need): boolean {
     return (this.#code.get(machine)?.version ?? 0) >= version;
+  }
+
+  /** A built-in machine has its data in tables now, and gets this version. */
+  dropObjects({ journal }: Machine, version: number, timers: number): void {
+    const { base, sizeBytes } = baseOf([{}]);
+    this.#replace(journal, base, { version, sizeBytes, timers });
+  }
+
+  /** A built-in machine has only the calls of its present version. Version 0 stands for any. */
+  #refuseEarlierCaller({ machine, version }: Need): void {
+    if (version === 0 || version >= (this.builtIn.get(machine)?.definition.version ?? 0)) return;
+    throw new RefusalError(
+      `this program has an earlier release of Synod than the nodes, and cannot use ${machine}; upgrade it`,
+    );
+  }
+
+  #replace(journal: Journal, base: Uint8Array, summary: Summary): void {
+    journal.begin(base);
+    journal.save(summary);
+    this.#running.delete(journal.name);
+    this.#loaded.set(journal.name, new Machine(journal, base));
+    writeSummary(this.#batch, journal.name, summary);
   }
 
   #forget(name: string): void {
@@ -220,23 +245,19 @@ export class Machines {
     const tablesOf = (step: MachineDefinition): StoredTables => deploy(this.catalog, step, old?.version ?? 0, notify);
     const roots = (): Roots => {
       if (old === undefined) return [firstState(code, tablesOf)];
-      const [state, ...others] = old.roots;
+      const [state] = old.roots;
       // `migrate` gets a copy, so that it changes nothing if it fails.
       const [copy] = readValue(new ByteReader(baseOf([state]).base)) as Roots;
-      return [migratedState(code, copy, old.timers, old.version, tablesOf), ...others];
+      return [migratedState(code, copy, old.timers, old.version, tablesOf)];
     };
     try {
       // A command that calls this machine may still be undone.
       this.rows.lastingly(() => {
         const invocation = [invocationKind.begin, crc32c(utf8(name)), version] as const;
         const { base, sizeBytes } = this.#invocations.run(invocation, name, call, () => baseOf(roots()));
-        const journal = old?.journal ?? new Journal(this.rows, name);
-        journal.begin(base);
-        journal.save({ version, sizeBytes, timers: old?.summary.timers ?? 0 });
         if (old === undefined) new Timers(this.rows, name).create(this.catalog);
-        this.#running.delete(name);
-        this.#loaded.set(name, new Machine(journal, base));
-        writeSummary(this.#batch, name, journal.summary);
+        const summary = { version, sizeBytes, timers: old?.summary.timers ?? 0 };
+        this.#replace(old?.journal ?? new Journal(this.rows, name), base, summary);
       });
     } catch (failure) {
       this.rows.requireSound();

@@ -34,14 +34,14 @@ const noHead: Head = { catalogId: 0, last: 0, count: 0 };
 export class Timers {
   /** Whether their number may differ from that in the machine's summary. */
   hasChanged = false;
-  protected readonly rows: Rows;
+  readonly #rows: Rows;
   readonly #headKey: string;
   /** No timer is earlier. It rises only between commands, so an undo cannot make it wrong. */
   #notBeforeMs = -Infinity;
   #start: string | undefined;
 
   constructor(rows: Rows, machine: string) {
-    this.rows = rows;
+    this.#rows = rows;
     this.#headKey = keySpace.timers + machine;
   }
 
@@ -62,13 +62,13 @@ export class Timers {
   /** The rows are deleted later. */
   drop(catalog: Catalog): void {
     if (this.exists) catalog.drop(this.#head.catalogId);
-    this.rows.set(this.#headKey, undefined);
+    this.#rows.set(this.#headKey, undefined);
   }
 
   /** Returns its id. */
   add(timer: Timer): number {
     const { catalogId, last, count } = this.#head;
-    this.rows.atomically(() => {
+    this.#rows.atomically(() => {
       this.#save({ catalogId, last: last + 1, count: count + 1 });
       this.write(last + 1, timer);
     });
@@ -78,8 +78,8 @@ export class Timers {
   /** Does nothing if there is no such timer. */
   delete(id: number): void {
     if (!Number.isSafeInteger(id)) return;
-    this.rows.atomically(() => {
-      if (!this.erase(id)) return;
+    this.#rows.atomically(() => {
+      if (!this.#erase(id)) return;
       const { catalogId, last, count } = this.#head;
       this.#save({ catalogId, last, count: count - 1 });
     });
@@ -88,14 +88,14 @@ export class Timers {
   /** A new copy. @throws RangeError if there is no such timer */
   get(id: number): Timer {
     const key = this.#keyOf(id);
-    const first = this.rows.get(key);
+    const first = this.#rows.get(key);
     if (first === undefined) throw new RangeError(`there is no timer ${id}`);
     return this.#decode(key, first);
   }
 
   *all(): Generator<readonly [id: number, timer: Timer], undefined> {
     const { length } = this.#keyOf(0);
-    for (const { key, value } of this.rows.scan(`${this.start}t`, `${this.start}u`))
+    for (const { key, value } of this.#rows.scan(`${this.#prefix}t`, `${this.#prefix}u`))
       if (key.length === length) yield [idIn(key), this.#decode(key, value)];
     return undefined;
   }
@@ -104,48 +104,48 @@ export class Timers {
   nextMs(nowMs: number): number {
     if (this.hasChanged && this.count === 0) this.#notBeforeMs = Infinity;
     if (this.#notBeforeMs > nowMs) return this.#notBeforeMs;
-    const [first] = this.rows.scan(`${this.start}d`, `${this.start}e`);
+    const [first] = this.#rows.scan(`${this.#prefix}d`, `${this.#prefix}e`);
     return (this.#notBeforeMs = first === undefined ? Infinity : Number(first.value));
   }
 
   /** The ids of the timers up to this time, in their order. */
   *due(nowMs: number): Generator<number, undefined> {
-    const start = `${this.start}d`;
-    for (const { key } of this.rows.scan(start, start + bytesOfTime(nowMs) + afterAll)) yield idIn(key);
+    const start = `${this.#prefix}d`;
+    for (const { key } of this.#rows.scan(start, start + bytesOfTime(nowMs) + afterAll)) yield idIn(key);
     return undefined;
   }
 
-  protected get exists(): boolean {
+  get exists(): boolean {
     return this.#head !== noHead;
   }
 
-  /** All its keys begin with this, except that of the head. */
-  protected get start(): string {
-    return (this.#start ??= keySpace.table + bytesOfId(this.#head.catalogId));
-  }
-
   /** Leaves the head as it is. */
-  protected write(id: number, { at, command, input }: Timer): void {
+  write(id: number, { at, command, input }: Timer): void {
     const key = this.#keyOf(id);
     const text = `${at}:${textOfValue([command, input], noLimit)}`;
     for (let piece = 0; piece * maxRowBytes <= text.length; piece++)
-      this.rows.add(keyOfPiece(key, piece), text.slice(piece * maxRowBytes, (piece + 1) * maxRowBytes));
-    this.rows.add(this.#dueKeyOf(id, at), String(at));
+      this.#rows.add(keyOfPiece(key, piece), text.slice(piece * maxRowBytes, (piece + 1) * maxRowBytes));
+    this.#rows.add(this.#dueKeyOf(id, at), String(at));
     this.#notBeforeMs = Math.min(this.#notBeforeMs, at);
   }
 
   /** Leaves the head as it is. Returns whether there was such a timer. */
-  protected erase(id: number): boolean {
+  #erase(id: number): boolean {
     const key = this.#keyOf(id);
-    const first = this.rows.get(key);
+    const first = this.#rows.get(key);
     if (first === undefined) return false;
-    this.#pieces(key, first).forEach((_, piece) => this.rows.set(keyOfPiece(key, piece), undefined));
-    this.rows.set(this.#dueKeyOf(id, Number.parseFloat(first)), undefined);
+    this.#pieces(key, first).forEach((_, piece) => this.#rows.set(keyOfPiece(key, piece), undefined));
+    this.#rows.set(this.#dueKeyOf(id, Number.parseFloat(first)), undefined);
     return true;
   }
 
+  /** All its keys begin with this, except that of the head. */
+  get #prefix(): string {
+    return (this.#start ??= keySpace.table + bytesOfId(this.#head.catalogId));
+  }
+
   get #head(): Head {
-    const cell = this.rows.cellOf(this.#headKey);
+    const cell = this.#rows.cellOf(this.#headKey);
     if (cell.value === undefined) return noHead;
     if (cell.decoded !== undefined) return cell.decoded as Head;
     const [catalogId = 0, last = 0, count = 0] = cell.value.split(" ").map(Number);
@@ -153,13 +153,13 @@ export class Timers {
   }
 
   #save(head: Head): void {
-    this.rows.set(this.#headKey, `${head.catalogId} ${head.last} ${head.count}`, head);
+    this.#rows.set(this.#headKey, `${head.catalogId} ${head.last} ${head.count}`, head);
     this.hasChanged = true;
   }
 
   #pieces(key: string, first: string): readonly string[] {
     const pieces = [first];
-    while (pieces.at(-1)?.length === maxRowBytes) pieces.push(this.rows.get(keyOfPiece(key, pieces.length)) ?? "");
+    while (pieces.at(-1)?.length === maxRowBytes) pieces.push(this.#rows.get(keyOfPiece(key, pieces.length)) ?? "");
     return pieces;
   }
 
@@ -171,11 +171,11 @@ export class Timers {
   }
 
   #keyOf(id: number): string {
-    return `${this.start}t${digitsOf(id)}`;
+    return `${this.#prefix}t${digitsOf(id)}`;
   }
 
   #dueKeyOf(id: number, at: number): string {
-    return `${this.start}d${bytesOfTime(at)}${digitsOf(id)}`;
+    return `${this.#prefix}d${bytesOfTime(at)}${digitsOf(id)}`;
   }
 }
 

@@ -165,22 +165,23 @@ test.each([0, 3, 4500])("%i earlier timers move into rows and run, although nobo
   expect(node.command("set", [[1, "new"]])).toEqual([count + 6]);
 });
 
-test("while earlier timers move, commands set and cancel timers, and executors and versions change", () => {
-  const { node, order } = withEarlierTimers(13_000);
-  const cancelled = [1, 12_000, 13_000];
-  node.command("cancel", [...cancelled, ...cancelled]);
-  expect(() => node.command("fail", [2, 12_999])).toThrow("undone");
-  expect([node.command("set", [[20_000, "new"]]), node.timers()]).toEqual([[13_006], 12_998]);
+test("calls wait while earlier timers move, and each executor goes on where the last one has ended", () => {
+  const { node, order } = withEarlierTimers(4500);
+  const cancelled = [1, 4000, 4500];
+  for (const isChosen of [true, false, true]) {
+    expect(node.node.turn({ requests: [node.request("cancel", cancelled)], reads: [] }, isChosen).requests).toBe(0);
+    node.restart();
+  }
+  node.command("cancel", cancelled);
+  node.restart();
+  expect([node.command("set", [[20_000, "new"]]), node.timers()]).toEqual([[4506], 4498]);
   node.restart(defineMachine(import.meta, { ...parts, version: 2, commands: {} }));
   node.query("rung");
   expect(node.notices).toEqual([expect.stringContaining("a timer waits for the command ring")]);
   node.restart(defineMachine(import.meta, { ...parts, version: 2, commands }));
   expect(node.query("rung")).toEqual([]);
-  expect(node.node.data.sizeBytes).toBeGreaterThan(1_000_000);
-  node.restart();
-  node.setTime(0);
   expect(node.node.data.sizeBytes).toBeLessThan(1000);
   node.setTime(30_000);
   expect(node.query("rung")).toEqual([...order.filter((id) => !cancelled.includes(id)), "new"]);
-  expect([node.timers(), [...node.storedRows().scan("\x04", "\x05")].length]).toEqual([0, 1]);
+  expect([node.timers(), [...node.storedRows().scan("\x04", "\x05")].length]).toEqual([0, 0]);
 });

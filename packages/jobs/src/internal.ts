@@ -9,6 +9,7 @@ export { defaultJobSettings, newJob, timerQueueOf, type NewJob } from "./machine
 export { queues } from "./machine/queues.ts";
 export { encodeRule, nextTime, type Rule } from "./machine/rules.ts";
 export { schedules, type ScheduledWorkflows, type ScheduleSummary } from "./machine/schedules.ts";
+export { countInLine, setFirstAlarm } from "./migrations/lines.ts";
 export { Leases, type Lease, type LeaseName, type Worker } from "./tasks/leases.ts";
 export { Line, lines, newLine, type LineRow } from "./tasks/line.ts";
 export { backoffAfter, byStage, newTask, taskColumns, type Task } from "./tasks/task.ts";

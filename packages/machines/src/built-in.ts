@@ -1,5 +1,6 @@
 /** A machine that every node has without being told. Executors know about it only what it says here. */
 import type { Need } from "./calls.ts";
+import type { Conversion } from "./conversion.ts";
 import { defineMachine } from "./definition.ts";
 import type { CommandContext, ErrorClasses, MachineDefinition, MachineOptions, QueryContext } from "./definition.ts";
 import type { AnswerOf, InputOf, NamesOf } from "./inferred.ts";
@@ -13,6 +14,7 @@ export interface BuiltInMachine<Figures = object> {
   readonly context?: (tools: ContextTools) => Partial<CommandContext>;
   /** The commands that are refused at the limit of rows. The others serve work that was accepted, which must be able to end. */
   readonly newWork: ReadonlySet<string>;
+  readonly conversion?: Conversion;
   /** What its callers get in place of `QuotaExceeded`. */
   readonly quotaError?: new (message: string) => Error;
   /** @param tables undefined until this version has begun. @param earlier the figures of the machines before it in the list */

@@ -30,6 +30,7 @@ export {
   type Outcome,
 } from "./calls.ts";
 export { maxDurationMs, maxNameLength, requireText, requireWhole } from "./checks.ts";
+export type { Conversion, ConversionContext, ConversionStep, EarlierData, EarlierTimer } from "./conversion.ts";
 export {
   defineMachine,
   type CommandContext,

@@ -5,6 +5,8 @@ import { boundedFigures } from "./bounded-figures.ts";
 import { encodeData } from "./job-data.ts";
 import { summaryOf, type QueueSummary } from "./job-lists.ts";
 import { jobLimits } from "../limits.ts";
+import { queueConversion } from "../migrations/queues.ts";
+import { scheduleConversion } from "../migrations/schedules.ts";
 import type { QueueTables } from "./job-line.ts";
 import { newJob, timerQueueOf } from "./new-job.ts";
 import { queues } from "./queues.ts";
@@ -29,6 +31,7 @@ export const builtInQueues: BuiltInMachine<QueueFigures> = {
     }),
   }),
   newWork: new Set(["add", "configure"]),
+  conversion: queueConversion,
   quotaError: QueueFull,
   figures,
   keepFailedTimer,
@@ -40,7 +43,8 @@ export interface ScheduleFigures {
 
 /** It must come after the machine of workflows in the executor's list, because it reads that one's figures. */
 export function builtInSchedules(workflows: ScheduledWorkflows): BuiltInMachine<ScheduleFigures> {
-  return { definition: defineSchedules(workflows), newWork: new Set(["define"]), figures: scheduleFigures };
+  return { definition: defineSchedules(workflows), newWork: new Set(["define"]),
+    conversion: scheduleConversion, figures: scheduleFigures };
 }
 
 function scheduleFigures(

@@ -2,6 +2,7 @@
 import { boundedFigures, builtInQueues, builtInSchedules } from "@synod/jobs/internal";
 import type { QueueFigures, ScheduledWorkflows, ScheduleFigures } from "@synod/jobs/internal";
 import { requireText, type BuiltInMachine } from "@synod/machines/internal";
+import { workflowConversion } from "../migrations/workflows.ts";
 import { encodeSignal, encodeValue, workflowLimits } from "./limits.ts";
 import { workflowSummaryOf, type WorkflowSummary } from "./reads.ts";
 import type { WorkflowTables } from "./tables.ts";
@@ -27,6 +28,7 @@ const builtInWorkflows: BuiltInMachine<BuiltInFigures> = {
     }),
   }),
   newWork: new Set(["startRun"]),
+  conversion: workflowConversion,
   figures,
 };
 

@@ -1,0 +1,91 @@
+/** The queues of versions 1 to 5, which were objects. Their leases end, and their timers become the ranks of jobs. */
+import type { Conversion, ConversionContext, EarlierData } from "@synod/machines/internal";
+import { sizeOf, type QueueTables, type StoredJob } from "../machine/job-line.ts";
+import { defaultJobSettings } from "../machine/new-job.ts";
+import type { Suspicion } from "../tasks/suspicion.ts";
+import type { Stage, Task } from "../tasks/task.ts";
+import { countInLine, setFirstAlarm } from "./lines.ts";
+
+interface EarlierJob {
+  readonly id: string;
+  readonly data: string;
+  readonly output?: string;
+  readonly attempts?: number;
+  readonly backoffMs?: number;
+  readonly keepIdMs?: number;
+  /** An active attempt counts. */
+  readonly attempt: number;
+  readonly stage: Stage;
+  /** Its position among the blocked, waiting or dead jobs. Only that of a waiting one may be negative. */
+  readonly place: number;
+  readonly waitsSince?: number;
+  /** That of a delayed or completed job. Version 1 has it in `place`. */
+  readonly timer?: number;
+  readonly error?: string;
+  readonly turn?: { readonly key: string; readonly position: number; readonly dueMs: number };
+  readonly suspicion?: Suspicion;
+}
+
+interface EarlierQueue {
+  readonly jobs: ReadonlyMap<string, EarlierJob>;
+  readonly counts: { readonly active: number };
+  readonly waiting: { readonly first: number };
+}
+
+type EarlierQueues = { readonly byName: ReadonlyMap<string, EarlierQueue> };
+type Position = Pick<Task, "stage" | "rank" | "place">;
+
+/** Such a queue had the jobs of a workflow's runs. Now a run is its own task. */
+const runQueues = "synod/workflows/";
+/** What a job had if it lacks the field. */
+const usual = { attempts: 5, backoffMs: 1000, keepIdMs: 0 } as const;
+
+export const queueConversion: Conversion<EarlierQueues, QueueTables> = {
+  lastVersion: 5,
+  *steps({ state, timers }) {
+    for (const [name, queue] of state.byName) {
+      if (name.startsWith(runQueues)) continue;
+      let active = 0;
+      for (const job of queue.jobs.values()) {
+        const position: Position =
+          job.stage === "active" ? { stage: "waiting", rank: 0, place: ++active } : positionOf(job, queue, timers);
+        yield (tables, context) => write(tables, name, job, position, context);
+      }
+      yield ({ lines }, context) => setFirstAlarm(lines, name, context);
+    }
+  },
+};
+
+function positionOf(job: EarlierJob, queue: EarlierQueue, timers: EarlierData<unknown>["timers"]): Position {
+  const { stage, place, timer = place } = job;
+  if (stage === "delayed" || stage === "completed") return { stage, rank: timers.get(timer)?.at ?? 0, place: timer };
+  // The jobs that were active come first.
+  return { stage, rank: 0, place: 1 + place + (stage === "waiting" ? queue.counts.active - queue.waiting.first : 0) };
+}
+
+function write(
+  tables: QueueTables,
+  queue: string,
+  earlier: EarlierJob,
+  position: Position,
+  { now }: ConversionContext,
+): void {
+  const { id, data, output, error = "", turn, suspicion, waitsSince: since = now } = earlier;
+  const { attempts = usual.attempts, backoffMs = usual.backoffMs, keepIdMs = usual.keepIdMs } = earlier;
+  const attempt = earlier.attempt - Number(earlier.stage === "active");
+  const job: StoredJob = { queue, id, ...position, since, hold: 0, attempt, data };
+  if (output !== undefined) job.output = output;
+  if (attempts !== defaultJobSettings.attempts) job.attempts = attempts;
+  if (backoffMs !== defaultJobSettings.backoffMs) job.backoffMs = backoffMs;
+  if (keepIdMs !== 0) job.keepIdMs = keepIdMs;
+  if (error !== "") job.error = error;
+  if (suspicion !== undefined) job.suspicion = suspicion;
+  if (turn !== undefined) {
+    job.key = turn.key;
+    job.turn = 1 + turn.position;
+    job.dueAt = turn.dueMs;
+    if (job.stage !== "dead") tables.turns.insert({ queue, key: turn.key, turn: job.turn, id });
+  }
+  tables.jobs.insert(job);
+  countInLine(tables.lines, job, sizeOf(job), Math.max(job.place, job.turn ?? 0));
+}
