@@ -1,7 +1,7 @@
 import { Timeout } from "@synod/calls/internal";
 import { describe, expect, test, vi } from "vitest";
 import type { Run } from "../src/worker/types.ts";
-import { instances } from "./instances.ts";
+import { instances } from "../../client/test/instances.ts";
 
 const quiet = { onError: (): void => undefined };
 const forever = (): Promise<never> => new Promise(() => undefined);

@@ -1,7 +1,7 @@
 import { testCluster } from "@synod/client/testing";
 import { describe, expect, test } from "vitest";
 import type { Run } from "../src/worker/types.ts";
-import { instances } from "./instances.ts";
+import { instances } from "../../client/test/instances.ts";
 
 const hourMs = 3_600_000;
 const hourly = { everyMs: hourMs };

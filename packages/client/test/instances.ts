@@ -3,12 +3,12 @@ import { promiseForCaller, Timeout } from "@synod/calls/internal";
 import { readCallName } from "@synod/machines/internal";
 import { ByteReader, ByteWriter } from "@synod/wire";
 import { onTestFinished } from "vitest";
-import { JobClients } from "../../client/src/machines/job-clients.ts";
-import { MachineClients } from "../../client/src/machines/machine-clients.ts";
-import { TestSession } from "../../client/src/testing/test-session.ts";
-import { TestTime } from "../../client/src/testing/test-time.ts";
-import { TestNode } from "../../executor/src/test-node.ts";
-import { builtInMachines } from "../src/machine/built-in.ts";
+import { JobClients } from "../src/machines/job-clients.ts";
+import { MachineClients } from "../src/machines/machine-clients.ts";
+import { TestSession } from "../src/testing/test-session.ts";
+import { TestTime } from "../src/testing/test-time.ts";
+import { TestNode } from "@synod/executor/internal";
+import { builtInMachines } from "@synod/workflows/internal";
 
 const stepMs = 250;
 const ignore = (): void => undefined;
