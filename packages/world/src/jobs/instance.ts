@@ -5,11 +5,13 @@
 import { both, command, run, type Routine } from "@synod/calls/internal";
 import { encodeRule, queues, schedules, type TakenJob } from "@synod/jobs/internal";
 import { ScheduleLoop, WorkerLoop } from "@synod/jobs/internal/worker";
+import type { Holds } from "./holds.ts";
 import { JobCaller, queueName, type JobCallerOptions } from "./job-caller.ts";
 import type { Handling } from "./queue-checker.ts";
 import type { ScheduleChecker } from "./schedule-checker.ts";
 
 export interface InstanceOptions extends JobCallerOptions {
+  readonly holds: Holds;
   readonly schedule: ScheduleChecker;
   readonly everyMs: number;
   readonly report: (checker: string, message: string) => void;
@@ -26,6 +28,9 @@ export class Instance extends JobCaller {
   #worker: WorkerLoop<TakenJob> | undefined;
   #schedule: ScheduleLoop | undefined;
   #awakeAt = 0;
+  #timeoutMs = 0;
+  /** The end of the last pause that the worker must have taken for a blocked event loop, and of the last that it may have. */
+  #blockedAt = { surely: -Infinity, perhaps: -Infinity };
   #isClosing = false;
   /** Multiplies the timeouts of workers. */
   #patience = 1;
@@ -66,6 +71,7 @@ export class Instance extends JobCaller {
   #startProcess(): void {
     this.#isClosing = false;
     this.#awakeAt = 0;
+    this.#blockedAt = { surely: -Infinity, perhaps: -Infinity };
     this.#schedule = undefined;
     this.#worker = this.#newWorker();
     this.#joinSchedule();
@@ -83,6 +89,8 @@ export class Instance extends JobCaller {
       const pauseMs = randomness.integer(0, 2 * timeoutMs.most);
       this.process.pause(pauseMs);
       this.#awakeAt = this.#options.now() + 1.1 * pauseMs + wakingMs;
+      if (pauseMs > this.#timeoutMs / 2) this.#blockedAt.surely = this.#options.now() + pauseMs;
+      if (pauseMs > this.#timeoutMs / 5) this.#blockedAt.perhaps = this.#awakeAt;
       this.after(pauseMs, () => this.#misbehave());
     });
   }
@@ -113,12 +121,13 @@ export class Instance extends JobCaller {
 
   #newWorker(): WorkerLoop<TakenJob> {
     const { randomness } = this.surroundings;
-    const { queue, now, reached, report } = this.#options;
-    const { process } = this;
+    const { queue, holds, now, reached, report } = this.#options;
+    const { process, instance } = this;
     const concurrency = randomness.pick([1, 3, 8]);
     const unreported: Handling[] = [];
     let running = 0;
     const visibilityTimeoutMs = this.#patience * randomness.integer(timeoutMs.least, timeoutMs.most);
+    this.#timeoutMs = visibilityTimeoutMs;
     const link = this.link(() => {
       const reported = unreported.length;
       const sentAt = now();
@@ -136,11 +145,24 @@ export class Instance extends JobCaller {
       ended: (error?: string, isFinal?: boolean) => void,
     ): void => {
       const isAwake = (): boolean => !process.isOver && now() > this.#awakeAt;
-      const handling: Handling = { ...job, startedAt: now(), signal, isAwake, wasAwake: isAwake() };
+      const handling: Handling = {
+        ...job,
+        instance,
+        startedAt: now(),
+        signal,
+        mustKnow: () => isAwake() && now() > this.#blockedAt.perhaps + visibilityTimeoutMs,
+        wasAwake: isAwake(),
+        hasLeft: holds.watch(job.id, instance),
+      };
       queue.starts(handling);
       reached(job.attempt === 1 ? "jobs-started" : "jobs-repeated");
       if (++running > concurrency) report("queue", `${this.name} runs ${running} jobs, but may run ${concurrency}`);
-      signal.addEventListener("abort", () => reached("jobs-lost"));
+      signal.addEventListener("abort", () => {
+        const isJustAwake = now() < this.#blockedAt.surely + visibilityTimeoutMs / 2;
+        if (isJustAwake && !this.#isClosing && String(signal.reason).includes("did not reach the cluster"))
+          report("queue", `${this.name} gives ${job.data} up, only because its process was blocked`);
+        reached("jobs-lost");
+      });
       this.after(randomness.integer(0, randomness.pick([0, 0, 50, 50, 50, 2000])), () => {
         const hasFailed = randomness.chance(0.25);
         const isFinal = hasFailed && randomness.chance(0.2);

@@ -17,10 +17,17 @@ export interface JobCallerOptions extends ProcessCallerOptions {
 
 export abstract class JobCaller extends ProcessCaller {
   readonly #watched: JobCallerOptions["watched"];
+  /** The number by which the cluster knows the present process. */
+  protected instance = this.#randomId();
 
   constructor(options: Omit<JobCallerOptions, "queue">) {
     super(options);
     this.#watched = options.watched;
+  }
+
+  protected override startAnew(): void {
+    super.startAnew();
+    this.instance = this.#randomId();
   }
 
   /**
@@ -47,10 +54,14 @@ export abstract class JobCaller extends ProcessCaller {
       },
       time: process.time,
       isClosed: () => false,
-      instance: this.surroundings.randomness.integer(1, 2 ** 31),
-      randomId: () => this.surroundings.randomness.integer(1, 2 ** 31),
+      instance: this.instance,
+      randomId: () => this.#randomId(),
       soon: (run) => this.surroundings.after(0, () => process.isOver || run()),
     };
     return link;
+  }
+
+  #randomId(): number {
+    return this.surroundings.randomness.integer(1, 2 ** 31);
   }
 }

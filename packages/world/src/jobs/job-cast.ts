@@ -3,12 +3,13 @@ import type { MachineDefinition } from "@synod/machines/internal";
 import { newStore } from "@synod/store/internal";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
 import { Aborts } from "../machines/aborts.ts";
-import { Executions } from "../machines/executions.ts";
+import { Executions, type Judge } from "../machines/executions.ts";
 import { hostingCast, type HostingCast, type HostingParts } from "../machines/hosting.ts";
 import { Model } from "../machines/model.ts";
 import type { Setting } from "../protocol.ts";
 import { accessOf } from "../protocols/multi/multi.ts";
 import { DeadlineCaller } from "./deadline-caller.ts";
+import { Holds } from "./holds.ts";
 import { Instance } from "./instance.ts";
 import type { JobCallerOptions } from "./job-caller.ts";
 import { Producer } from "./producer.ts";
@@ -34,6 +35,14 @@ export function jobCast(
   let watched: JobCallerOptions["watched"] = (session) => session;
   // A queue cannot do without its timers.
   const aborts = new Aborts(setting, () => false);
+  const reached = (name: string): void => setting.reached.count(name);
+  const model = new Model(report, setting.reached, aborts);
+  const holds = new Holds((name) => reached(`jobs-${name}`));
+  const judge: Judge = {
+    chosen: (batch) => [model, holds].forEach((each) => each.chosen(batch)),
+    answered: (state, query) => model.answered(state, query),
+    holds: (state, node, blocks) => model.holds(state, node, blocks),
+  };
   const cast = hostingCast(
     { ...setting, machine: newStore },
     {
@@ -41,7 +50,7 @@ export function jobCast(
       pieceSizes: [300, 1000],
       abortOf: aborts.draw,
       clocks: { of: (node) => now() + ((node * 7) % skewMs) - skewMs / 2 },
-      executions: new Executions(new Model(report, setting.reached, aborts), report, setting.reached),
+      executions: new Executions(judge, report, setting.reached),
       // As on real nodes that run only the built-in machines.
       comparisonMs: 10_000,
       codeOf: () => machines,
@@ -52,7 +61,6 @@ export function jobCast(
   const everyMs = randomness.pick([100, 250, 600]);
   const queue = new QueueChecker(report, skewMs);
   const schedule = new ScheduleChecker(report, everyMs, skewMs);
-  const reached = (name: string): void => setting.reached.count(name);
   const shared = { access: accessOf(() => cast.nodes, setting), watched, queue, now, reached };
   let producer: Producer | undefined;
   let made = 0;
@@ -65,7 +73,7 @@ export function jobCast(
       if (++made === 3) return new DeadlineCaller({ ...options, report, skewMs });
       return made === 2
         ? (producer = new Producer(options))
-        : aborts.endingWith(new Instance({ ...options, schedule, everyMs, report }));
+        : aborts.endingWith(new Instance({ ...options, holds, schedule, everyMs, report }));
     },
     finalCheck(history) {
       cast.finalCheck(history);

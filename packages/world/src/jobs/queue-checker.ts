@@ -23,12 +23,15 @@ export interface Handling {
   readonly data: string;
   readonly attempt: number;
   readonly hold: number;
+  readonly instance: number;
   readonly startedAt: number;
   readonly signal: AbortSignal;
-  /** Whether its process runs, so that it can be told of a lost job. */
-  readonly isAwake: () => boolean;
-  /** Whether it did at the start. */
+  /** Whether it must have been told of a lost job. After a pause, its worker first tries to keep the job. */
+  readonly mustKnow: () => boolean;
+  /** Whether its process ran at the start. */
   readonly wasAwake: boolean;
+  /** Whether its worker has given the job back, or another has taken it. */
+  readonly hasLeft: () => boolean;
   ended?: { readonly hasFailed: boolean; readonly isFinal: boolean; readonly at: number };
   /** The worker has sent a command after the handler ended, and has got the answer. */
   isReported?: true;
@@ -67,11 +70,13 @@ export class QueueChecker {
     if (attempt > added.attempts) this.#report(`${name} starts, but the job may have only ${added.attempts}`);
     if (startedAt + this.#skewMs < added.calledAt + added.delayMs) this.#report(`${name} starts before its delay`);
     for (const other of handlings) {
-      const { ended, signal, isAwake } = other;
+      const { ended, signal, mustKnow } = other;
       if (other.hold === handling.hold) this.#report(`${name} starts twice`);
+      if (other.instance === handling.instance && other.attempt >= attempt && !other.hasLeft())
+        this.#report(`${name} starts again on its instance, although no other has taken the job`);
       // A paused process may start a job that it has lost long ago, and is told afterwards.
       if (other.attempt > attempt || signal.aborted || !handling.wasAwake) continue;
-      if (ended === undefined && isAwake())
+      if (ended === undefined && mustKnow())
         this.#report(`${name} starts while attempt ${other.attempt} runs, whose signal has not fired`);
       const backoffMs = added.backoffMs * 2 ** (other.attempt - 1);
       if (ended?.hasFailed && other.isReported && startedAt + this.#skewMs < ended.at + backoffMs)

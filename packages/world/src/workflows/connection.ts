@@ -13,6 +13,8 @@ export class Connection {
   readonly #unanswered = new Set<{ readonly sentAt: number }>();
   #heldBack: (() => void)[] | undefined;
   #troubledAt = -Infinity;
+  /** When a command has last failed. Its sender cannot know whether it has run. */
+  failedAt = -Infinity;
 
   /** @param answered called with the outcome of each command, and the time for which that was held back */
   constructor(session: Session, now: () => number, answered: (outcome: unknown, heldBackMs: number) => void) {
@@ -32,6 +34,7 @@ export class Connection {
           this.#unanswered.delete(call);
           // A runner may give up a prompt command itself, which is no excuse for it.
           if (options?.signal?.aborted !== true || now() - call.sentAt > promptMs) this.troubled();
+          if (options?.signal?.aborted !== true) this.failedAt = now();
           reject(failure);
         };
         if (this.#heldBack === undefined) return session.submitCommand(encode, decode, take, fail, options);

@@ -66,7 +66,13 @@ export function drawPlan(randomness: Randomness): Plan {
     const way = randomness.pick(["alone", "any", "sibling", "child"] as const);
     parts.splice(randomness.integer(0, parts.length), 0, [{ kind: "stumble", way }]);
   }
-  return [{ kind: "stamp" }, { kind: "price" }, plainStep, ...parts.flat(), plainStep];
+  // The first steps of a run begin before their report, unless the function does something else before them.
+  const opening = randomness.pick<Plan>([
+    [],
+    [{ kind: "step", failures: randomness.integer(0, 1) }],
+    [{ kind: randomness.pick(["all", "race"] as const) }],
+  ]);
+  return [...opening, { kind: "stamp" }, { kind: "price" }, plainStep, ...parts.flat(), plainStep];
 }
 
 /** The names of the signals that the plan needs, and perhaps of one more. Some come while the run waits for another. */

@@ -18,6 +18,10 @@ export const workflowSituations: Readonly<Record<string, string>> = {
   "workflows-values-refused": "an old schema refuses an input or a signal",
   "workflows-closed-in-steps": "an instance closes in order while a step is under way",
   "workflows-late-reports": "an instance reports on a run after it has lost its hold",
+  "workflows-kept": "a run stays on its instance after the lease has expired",
+  "workflows-claimed": "an instance takes a run in the command that starts it",
+  "workflows-claims-lost": "an instance has taken a run that it has started, and does not get the answer",
+  "workflows-scheduled": "a schedule starts runs after the faults",
   "workflows-changed": "a run takes a step behind run.changed",
   "workflows-paused": "a run pauses, because the code of an instance does not fit it",
 };

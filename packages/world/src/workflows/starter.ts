@@ -1,13 +1,13 @@
 /** A client that starts runs, signals them early or late, cancels some, retries those that fail, and waits for the end of each. */
 import { answerTo, both, command, pause, run, until, type Routine } from "@synod/calls/internal";
-import { decodeData } from "@synod/jobs/internal";
-import { encodeValue, workflows, type RunName, type StepOutcome } from "@synod/workflows/internal";
+import { decodeData, encodeRule, schedules } from "@synod/jobs/internal";
+import { encodeValue, workflows, type RunName, type RunSummary, type StepOutcome } from "@synod/workflows/internal";
 import { JobCaller } from "../jobs/job-caller.ts";
 import { ledger } from "./ledger.ts";
-import { drawPlan, drawSignals, workflowName as workflow } from "./plan.ts";
+import { childPlan, drawPlan, drawSignals, workflowName as workflow } from "./plan.ts";
 import type { Input, Plan, Signal, Trail } from "./plan.ts";
 import { mistakeInSignals, type EndedSignals, type Sent } from "./signal-checker.ts";
-import type { WorkflowCallerOptions } from "./workflow-instance.ts";
+import type { WorkflowCallerOptions, WorkflowInstance } from "./workflow-instance.ts";
 
 type Ending = "completed" | "failed" | "cancelled";
 
@@ -22,15 +22,18 @@ const never = new AbortController().signal;
 const maxOpen = 8;
 /** The share of inputs and signals that the first version refuses. */
 const newChance = 0.1;
+const everyMs = 1000;
 
 export class Starter extends JobCaller {
   satisfied = false;
   readonly #options: WorkflowCallerOptions;
+  readonly #instances: readonly WorkflowInstance[];
   readonly #open = new Set<string>();
   #started = 0;
 
-  constructor(options: WorkflowCallerOptions) {
+  constructor(options: WorkflowCallerOptions, instances: readonly WorkflowInstance[]) {
     super(options);
+    this.#instances = instances;
     this.#options = options;
   }
 
@@ -48,6 +51,7 @@ export class Starter extends JobCaller {
   }
 
   *#work(): Routine<void> {
+    if (this.surroundings.randomness.chance(0.3)) this.#launch(this.#schedule());
     while (!this.isFinishing || this.#open.size > 0) {
       if (!this.isFinishing && this.#open.size < maxOpen) this.#launch(this.#follow(`run-${++this.#started}`));
       yield* this.#idle(300);
@@ -64,13 +68,39 @@ export class Starter extends JobCaller {
     this.satisfied = true;
   }
 
+  /** The schedule outlives all instances. It is removed when one of its runs has completed after the faults. */
+  *#schedule(): Routine<void> {
+    const { checker, reached, now } = this.#options;
+    const name = "regular";
+    const link = this.link();
+    const input = encodeValue("a plan", { plan: childPlan, isNew: false } satisfies Input);
+    const definition = { name, rule: encodeRule({ everyMs }), workflow, input };
+    this.#open.add(name);
+    yield* this.#insist(() => command(link, schedules, "define", definition, never));
+    while (!this.isFinishing) yield* this.#idle(300);
+    const calmAt = now();
+    const isNew = ({ id, startedAt }: RunSummary): boolean => id.startsWith(name) && startedAt > calmAt;
+    const request = { workflow, states: ["completed"], isNewestFirst: true } as const;
+    const query = { machine: workflows, name: "list", input: request } as const;
+    const runs = yield* this.#insist(() =>
+      until(link, query, (list) => (list.runs.some(isNew) ? list.runs : undefined), never),
+    );
+    yield* this.#insist(() => command(link, schedules, "remove", name, never));
+    for (const { id, startedAt } of runs.filter((each) => each.id.startsWith(name))) {
+      const scheduledAt = Date.parse(id.slice(name.length + 1));
+      if (scheduledAt % everyMs !== 0 || startedAt < scheduledAt) checker.broken(`the run ${id} starts out of time`);
+    }
+    reached("workflows-scheduled");
+    this.#open.delete(name);
+  }
+
   *#follow(id: string): Routine<void> {
     const { randomness } = this.surroundings;
     const { checker } = this.#options;
     const name = { workflow, id };
     const plan = drawPlan(randomness);
-    const input = encodeValue("a plan", { plan, isNew: randomness.chance(newChance) } satisfies Input);
-    const start = (): Routine<boolean> => this.#startRun({ ...name, input });
+    const input: Input = { plan, isNew: randomness.chance(newChance) };
+    const start = (): Routine<boolean> => this.#startRun(id, input);
     this.#open.add(id);
     if (!(yield* this.#insist((isRepeated) => orTrue(start(), isRepeated))))
       checker.broken(`the new id ${id} is taken`);
@@ -108,8 +138,14 @@ export class Starter extends JobCaller {
     return trail;
   }
 
-  *#startRun(run: RunName & { readonly input: string }): Routine<boolean> {
-    return (yield* command(this.link(), workflows, "startRun", run, never)) !== false;
+  /** Most runs are started by an instance, as a service does for a request. Its schema may refuse what is new. */
+  *#startRun(id: string, value: Input): Routine<boolean> {
+    const { randomness } = this.surroundings;
+    const { starts } = randomness.pick(this.#instances);
+    if (starts !== undefined && !value.isNew && randomness.chance(0.7))
+      return yield* starts.start(id, value, !this.isFinishing && randomness.chance(0.15));
+    const input = encodeValue("a plan", value);
+    return (yield* command(this.link(), workflows, "startRun", { workflow, id, input }, never)) !== false;
   }
 
   *#judgeSignals(name: RunName, known: Omit<EndedSignals, "stored">): Routine<void> {

@@ -3,6 +3,7 @@ import type { MachineDefinition } from "@synod/machines/internal";
 import { newStore } from "@synod/store/internal";
 import { WorkflowRunner } from "@synod/workflows/internal/worker";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
+import { Holds } from "../jobs/holds.ts";
 import { Aborts } from "../machines/aborts.ts";
 import { Executions } from "../machines/executions.ts";
 import { hostingCast, type HostingCast } from "../machines/hosting.ts";
@@ -30,6 +31,8 @@ export function workflowCast(setting: Setting, { machines = [], Runner = Workflo
   let watched: WorkflowCallerOptions["watched"] = (session) => session;
   // Workflows cannot do without their timers.
   const aborts = new Aborts(setting, () => false);
+  const reached = (name: string): void => setting.reached.count(name);
+  const holds = new Holds((name) => reached(`workflows-${name}`));
   const cast = hostingCast(
     { ...setting, machine: newStore },
     {
@@ -37,7 +40,7 @@ export function workflowCast(setting: Setting, { machines = [], Runner = Workflo
       abortOf: aborts.draw,
       clocks: { of: (node) => now() + ((node * 7) % skewMs) - skewMs / 2 },
       // No model looks into the machines: only what programs see counts.
-      executions: new Executions({ chosen: () => undefined }, report, setting.reached),
+      executions: new Executions(holds, report, setting.reached),
       comparisonMs: 10_000,
       codeOf: () => [ledger, ...machines],
       checkedBy: (checkers) => (watched = (session) => checkers.watchedSession(session)),
@@ -45,16 +48,19 @@ export function workflowCast(setting: Setting, { machines = [], Runner = Workflo
     },
   );
   const checker = new WorkflowChecker(report, skewMs);
-  const reached = (name: string): void => setting.reached.count(name);
   const shared = { access: accessOf(() => cast.nodes, setting), watched, checker, now, reached };
-  const service = { Runner, deploys: new Deploys(reached) };
+  const service = { Runner, holds, deploys: new Deploys(reached) };
+  const instances: WorkflowInstance[] = [];
   let made = 0;
   return {
     ...cast,
     clients: 1 + setting.randomness.stream("workflow-cast").integer(2, 3),
     newCaller(surroundings) {
       const options = { ...shared, surroundings, askReplica: surroundings.send };
-      return ++made === 2 ? new Starter(options) : aborts.endingWith(new WorkflowInstance({ ...options, ...service }));
+      if (++made === 2) return new Starter(options, instances);
+      const instance = new WorkflowInstance({ ...options, ...service });
+      instances.push(instance);
+      return aborts.endingWith(instance);
     },
   };
 }

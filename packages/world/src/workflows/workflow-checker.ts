@@ -3,6 +3,19 @@ import type { Report } from "../base/violation.ts";
 import { carelessLabel, refundLabelOf, type StepCall } from "./errand.ts";
 import { entriesFor, type Plan, type Trail } from "./plan.ts";
 
+/** A call of a step that succeeds. */
+export interface Success {
+  readonly label: string;
+  readonly value: string;
+  readonly beganAt: number;
+  readonly endsAt: number;
+  readonly instance: number;
+  /** Whether its process lives, has not been closed, and has had prompt answers. */
+  readonly isUndisturbed: () => boolean;
+  /** Whether another instance has taken the run, or this one has given it back or has lost its session. */
+  readonly hasLeft: () => boolean;
+}
+
 export class WorkflowChecker {
   readonly #report: Report;
   readonly #skewMs: number;
@@ -18,6 +31,7 @@ export class WorkflowChecker {
   readonly #lastCalls = new Map<string, string>();
   /** The labels of the steps that have succeeded on an instance which then closed in order. */
   readonly #handedOver = new Set<string>();
+  readonly #successes = new Map<string, Success>();
   readonly #repaired = new Set<string>();
 
   constructor(report: Report, skewMs: number) {
@@ -42,10 +56,15 @@ export class WorkflowChecker {
   }
 
   /** A step is called. Returns a value that no other call has. */
-  begins({ id, label, key, trail }: StepCall, now: number): string {
+  begins({ id, label, key, trail }: StepCall, instance: number, now: number): string {
+    const before = this.#successes.get(label);
+    this.#successes.delete(label);
     if (label === carelessLabel) this.broken(`changed code takes a step of the run ${id}, which should be paused`);
     if (this.#passedOn.has(label)) this.broken(`the step ${label} runs again after its result was passed on`);
     if (this.#handedOver.has(label)) this.#repeatedByClose(label);
+    if (before?.isUndisturbed() === true) this.broken(`the step ${label} runs again, although its instance lives`);
+    if (before?.instance === instance && !before.hasLeft())
+      this.broken(`the step ${label} runs again on its instance, although no other has taken the run`);
     if ((this.#keys.get(label) ?? key) !== key) this.broken(`the step ${label} has got another key: ${key}`);
     if ((this.#labels.get(key) ?? label) !== label) this.broken(`the step ${label} has the key of another: ${key}`);
     this.#keys.set(label, key);
@@ -55,6 +74,10 @@ export class WorkflowChecker {
     this.#times.set(value, now);
     this.#lastCalls.set(label, value);
     return value;
+  }
+
+  succeeds(success: Success): void {
+    this.#successes.set(success.label, success);
   }
 
   /** An instance has closed in order, after this call of a step had succeeded on it. */

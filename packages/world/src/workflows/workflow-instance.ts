@@ -5,13 +5,15 @@
 import { run } from "@synod/calls/internal";
 import type { Address, ServiceMessage } from "@synod/protocol";
 import { defaultKeepMs } from "@synod/workflows/internal";
-import type { WorkflowRunner } from "@synod/workflows/internal/worker";
+import type { Definition, WorkflowRunner } from "@synod/workflows/internal/worker";
+import type { Holds } from "../jobs/holds.ts";
 import { JobCaller, type JobCallerOptions } from "../jobs/job-caller.ts";
 import { Connection } from "./connection.ts";
 import type { Deploys, Stamped } from "./deploys.ts";
 import { Errand, type StepCall } from "./errand.ts";
+import { OwnStarts } from "./own-starts.ts";
 import { workflowName, type Input } from "./plan.ts";
-import type { WorkflowChecker } from "./workflow-checker.ts";
+import type { Success, WorkflowChecker } from "./workflow-checker.ts";
 
 export interface WorkflowCallerOptions extends Omit<JobCallerOptions, "queue"> {
   readonly checker: WorkflowChecker;
@@ -20,14 +22,7 @@ export interface WorkflowCallerOptions extends Omit<JobCallerOptions, "queue"> {
 interface InstanceOptions extends WorkflowCallerOptions {
   readonly Runner: typeof WorkflowRunner;
   readonly deploys: Deploys;
-}
-
-/** A call of a step that succeeds. */
-interface Success {
-  readonly label: string;
-  readonly value: string;
-  readonly beganAt: number;
-  readonly endsAt: number;
+  readonly holds: Holds;
 }
 
 /** Shorter than in real programs, so that many runs are taken over within seconds. */
@@ -37,6 +32,8 @@ const longestStepMs = 400;
 export class WorkflowInstance extends JobCaller {
   readonly satisfied = true;
   readonly waitsFor = "an instance waits for nothing";
+  /** Starts runs in the present process. */
+  starts: OwnStarts | undefined;
   readonly #options: InstanceOptions;
   #hasBegun = false;
   /** Begins a pause. It waits for a command, because the answer is then out of date when the process reads it. */
@@ -70,6 +67,7 @@ export class WorkflowInstance extends JobCaller {
   }
 
   readonly #restart = (): void => {
+    this.starts?.end();
     this.startAnew();
     this.#startProcess();
   };
@@ -78,7 +76,8 @@ export class WorkflowInstance extends JobCaller {
     const { randomness } = this.surroundings;
     const { checker, reached, now, deploys, Runner } = this.#options;
     const version = this.isFinishing ? "guarded" : deploys.draw(randomness);
-    const service = { version, isUnderWay: checker.isUnderWay, isRepaired: checker.isRepaired, handle: this.#handle };
+    const handle = (call: StepCall): Promise<string> => this.#handle(call, connection);
+    const service = { version, isUnderWay: checker.isUnderWay, isRepaired: checker.isRepaired, handle };
     const schema = deploys.schemaOf(version);
     this.#pause = undefined;
     this.#unread = undefined;
@@ -94,23 +93,23 @@ export class WorkflowInstance extends JobCaller {
       const status: unknown = Object(outcome).answer?.status;
       if (status === "lost" || (status === "over" && heldBackMs > shortLeaseMs)) reached("workflows-late-reports");
     });
-    const runner = new Runner(
-      { ...link, session: connection.session, leaseMs: this.isFinishing ? undefined : shortLeaseMs },
-      {
-        name: workflowName,
-        code: version,
-        // The input is the output of the schema.
-        perform: (own, input) => new Errand(own, input as Stamped<Input>, service).perform(),
-        input: schema,
-        signals: { go: schema, yes: schema, no: schema },
-        concurrency: this.isFinishing ? 100 : randomness.pick([1, 3, 100]),
-        keepMs: defaultKeepMs,
-        onError(error, about) {
-          if (about === undefined) reached("workflows-disturbed");
-          else if (String(error).includes(" is paused: ")) reached("workflows-paused");
-        },
+    const connected = { ...link, session: connection.session, leaseMs: this.isFinishing ? undefined : shortLeaseMs };
+    const definition: Definition = {
+      name: workflowName,
+      code: version,
+      // The input is the output of the schema.
+      perform: (own, input) => new Errand(own, input as Stamped<Input>, service).perform(),
+      input: schema,
+      signals: { go: schema, yes: schema, no: schema },
+      concurrency: this.isFinishing ? 100 : randomness.pick([1, 3, 100]),
+      keepMs: defaultKeepMs,
+      onError(error, about) {
+        if (about === undefined) reached("workflows-disturbed");
+        else if (String(error).includes(" is paused: ")) reached("workflows-paused");
       },
-    );
+    };
+    const runner = new Runner(connected, definition);
+    this.starts = new OwnStarts({ link: connected, definition, runner, checker, reached });
     if (!this.isFinishing) this.#misbehave(runner, connection);
   }
 
@@ -176,14 +175,29 @@ export class WorkflowInstance extends JobCaller {
     );
   }
 
-  readonly #handle = (call: StepCall): Promise<string> => {
+  #handle(call: StepCall, connection: Connection): Promise<string> {
     const { randomness } = this.surroundings;
-    const { checker, now, reached, deploys } = this.#options;
-    const { label, fails } = call;
-    const value = checker.begins(call, now());
+    const { checker, now, reached, deploys, holds } = this.#options;
+    const { process, instance } = this;
+    const { id, label, fails } = call;
+    const beganAt = now();
+    const value = checker.begins(call, instance, beganAt);
     const durationMs = randomness.integer(0, randomness.pick([0, 0, 50, 50, longestStepMs]));
     if (this.#isClosing) checker.broken(`the step ${label} begins on an instance that closes`);
-    if (!fails) this.#successes.push({ label, value, beganAt: now(), endsAt: now() + durationMs });
+    if (!fails) {
+      const isTaken = holds.watch(id, instance);
+      const success: Success = {
+        label,
+        value,
+        beganAt,
+        endsAt: beganAt + durationMs,
+        instance,
+        isUndisturbed: () => !process.isOver && !this.#isClosing && connection.troubledAt + shortLeaseMs < beganAt,
+        hasLeft: () => isTaken() || connection.failedAt >= beganAt,
+      };
+      this.#successes.push(success);
+      checker.succeeds(success);
+    }
     if (this.#atNextStep !== undefined) this.after(0, this.#atNextStep);
     this.#atNextStep = undefined;
     deploys.works();
@@ -191,5 +205,5 @@ export class WorkflowInstance extends JobCaller {
     return new Promise((resolve, reject) => {
       this.after(durationMs, () => (fails ? reject(new Error(value)) : resolve(value)));
     });
-  };
+  }
 }
