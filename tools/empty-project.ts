@@ -2,9 +2,11 @@ import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:f
 import { join } from "node:path";
 import pMap from "p-map";
 import { projectTools, tryBuiltPrograms } from "./built-programs.ts";
-import { mustRun, run } from "./command.ts";
+import { run } from "./command.ts";
 import { outputProblems } from "./examples.ts";
+import { newProject, npmInstall, type Installer } from "./installations.ts";
 import { sizeOf, sizeProblems } from "./installed-sizes.ts";
+import type { Tarball } from "./packing.ts";
 import { startReadmeNodes } from "./readme-nodes.ts";
 import { readManifest, root } from "./workspace.ts";
 import type { WorkspacePackage } from "./workspace.ts";
@@ -14,10 +16,9 @@ export interface Trial {
   readonly installs: WorkspacePackage;
   /** The absolute path of the project, which does not exist yet. */
   readonly folder: string;
-  /** The absolute path of its package file. */
-  readonly tarball: string;
+  readonly tarball: Tarball;
   /** The files of the other packages that its README installs. */
-  readonly companions: readonly string[];
+  readonly companions: readonly Tarball[];
   /** What the README of the repository says that it installs. */
   readonly statedMb: number | undefined;
   /** The examples of its README, which must run unchanged. */
@@ -33,11 +34,9 @@ export const installNode = async (folder: string): Promise<string> => {
   if (oldest === undefined) throw new Error(`engines.node: expected ">=" and a version, got ${JSON.stringify(node)}`);
   mkdirSync(folder);
   writeFileSync(join(folder, "package.json"), JSON.stringify({ private: true, allowScripts: { node: true } }));
-  await mustRun("npm", ["install", `node@${oldest}`, ...quietly], folder);
+  await npmInstall(folder, [`node@${oldest}`]);
   return join(folder, "node_modules", ".bin", "node");
 };
-
-const quietly = ["--no-audit", "--no-fund", "--prefer-offline", "--loglevel=error"];
 
 /** A module that imports every entry point of the package by its public name. */
 const everyEntry = ({ name, exports }: WorkspacePackage): string =>
@@ -64,20 +63,16 @@ const compilerOptions = {
 const ownComplaints = (output: string): readonly string[] =>
   output.split("\n").filter((line) => line.includes("error TS") && !/node_modules\/(?!@synod\/|synod\/)/.test(line));
 
-/** Two copies of a package would have different classes, and `instanceof` would fail. */
-const secondCopies = (folder: string): readonly string[] =>
-  globSync("node_modules/@synod/*/node_modules/@synod/*", { cwd: folder }).map((path) => `${path} is a second copy`);
-
 /** Installs the package, measures it, and then adds what its programs need. Returns the problems. */
-const install = async ({ folder, tarball, companions, statedMb, programs }: Trial): Promise<readonly string[]> => {
-  mkdirSync(folder);
-  writeFileSync(join(folder, "package.json"), JSON.stringify({ name: "project", private: true, type: "module" }));
-  await mustRun("npm", ["install", tarball, ...quietly], folder);
+const install = async (trial: Trial, add: Installer): Promise<readonly string[]> => {
+  const { folder, tarball, companions, statedMb, programs } = trial;
+  newProject(folder);
+  await add(folder, [tarball]);
   const problems = statedMb === undefined ? [] : sizeProblems(statedMb, sizeOf(join(folder, "node_modules")));
+  await add(folder, companions);
   const tools = Object.entries(programs === undefined ? {} : projectTools).map(([name, range]) => `${name}@${range}`);
-  const further = [...companions, ...tools];
-  if (further.length > 0) await mustRun("npm", ["install", ...further, ...quietly], folder);
-  return [...problems, ...secondCopies(folder)];
+  await npmInstall(folder, tools);
+  return problems;
 };
 
 const typeCheck = async (folder: string, files: readonly string[]): Promise<readonly string[]> => {
@@ -125,7 +120,7 @@ const runPrograms = async (
   return problems;
 };
 
-/** An installation waits for the disk much of the time, and a program for its timers. */
+/** A program waits for its timers much of the time. */
 const trialsAtOnce = 3;
 
 /**
@@ -137,13 +132,13 @@ const trialsAtOnce = 3;
 export const tryInEmptyProjects = async (
   folder: string,
   trials: readonly Trial[],
+  installer: Installer,
   node: string,
 ): Promise<readonly string[]> => {
   if (trials.length === 0) return [];
-  mkdirSync(folder);
   const written: string[] = [];
   const tryOne = async (trial: Trial): Promise<readonly string[]> => {
-    const problems = await install(trial);
+    const problems = await install(trial, installer);
     const scripts = writePrograms(trial);
     written.push(...scripts.map((script) => join(trial.folder, script)));
     const failures = await Promise.all([

@@ -14,6 +14,7 @@ import { folderOf } from "./assembled.ts";
 import { bundled } from "./bundle.ts";
 import { mustRun } from "./command.ts";
 import { installNode, tryInEmptyProjects, type Trial } from "./empty-project.ts";
+import { installOnce, installWithNpm } from "./installations.ts";
 import { statedSizes } from "./installed-sizes.ts";
 import { packageNamed, packFolders, packPackages, withAllNeeded, type Tarball } from "./packing.ts";
 import { packedInReadme, readmeExamples } from "./readme-examples.ts";
@@ -70,13 +71,19 @@ const tryPacked = async (
   const trials = chosen.map((one): Trial => ({
     installs: one,
     folder: join(folder, basename(one.name)),
-    tarball: tarballOf(one).path,
-    companions: companionsOf(one).map((other) => tarballOf(other).path),
+    tarball: tarballOf(one),
+    companions: companionsOf(one).map(tarballOf),
     statedMb: sizes.get(one.name),
     examples: readmeExamples(readmeOf(one)),
     ...(one === synod && { programs: "examples" }),
   }));
-  return [...problems, ...(await tryInEmptyProjects(folder, trials, node))];
+  // npm must find the other packages by itself, as it does for a user.
+  const used = [...new Set([...chosen, ...chosen.flatMap(companionsOf)])];
+  const named = used.filter(({ name }) => !used.some(({ dependencies }) => dependencies.has(name)));
+  const installer = chosen.includes(synod)
+    ? installWithNpm
+    : await installOnce(join(folder, "installed"), named.map(tarballOf));
+  return [...problems, ...(await tryInEmptyProjects(folder, trials, installer, node))];
 };
 
 const main = async (typed: readonly string[]): Promise<number> => {

@@ -9,6 +9,8 @@ import { npm } from "./command.ts";
 import { root, withDependencies, type Manifest, type WorkspacePackage } from "./workspace.ts";
 
 export interface Tarball {
+  /** The name of the package. */
+  readonly name: string;
   /** The absolute path of the .tgz file. */
   readonly path: string;
   /** The packed files, relative to the package, such as "dist/index.js". */
@@ -65,7 +67,7 @@ export const packFolders = async (
       .filter(isPackReport)
       .map(({ name, filename, files }) => [
         name,
-        { path: join(destination, filename), files: new Set(files.map(({ path }) => path)) },
+        { name, path: join(destination, filename), files: new Set(files.map(({ path }) => path)) },
       ]),
   );
 };

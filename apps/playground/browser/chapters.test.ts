@@ -10,15 +10,12 @@ const now = visit("one");
 const { open, press } = now;
 const take = (...steps: readonly Step[]) => walk(now.page, steps);
 
+/** What can be clicked does not depend on the colours. `looks.test.ts` checks those. */
 const screens = [
-  { width: 1920, height: 1080 },
-  { width: 1366, height: 768 },
-  { width: 360, height: 760 },
+  { width: 1920, height: 1080, colorScheme: "light" },
+  { width: 1366, height: 768, colorScheme: "light" },
+  { width: 360, height: 760, colorScheme: "dark" },
 ] as const;
-const all = screens.flatMap((screen) => [
-  { ...screen, colorScheme: "light" as const },
-  { ...screen, colorScheme: "dark" as const },
-]);
 
 /** How each chapter ends: a line for each play that it shows. */
 const verdicts: Readonly<Record<string, readonly RegExp[]>> = {
@@ -31,7 +28,7 @@ const verdicts: Readonly<Record<string, readonly RegExp[]>> = {
 };
 const like = (...patterns: readonly RegExp[]): unknown[] => patterns.map((each) => expect.stringMatching(each));
 
-describe.each(all)("on a screen of $width to $height, in $colorScheme colours", ({ colorScheme, ...size }) => {
+describe.each(screens)("on a screen of $width to $height, in $colorScheme colours", ({ colorScheme, ...size }) => {
   beforeEach(async () => {
     await now.page.emulateMedia({ colorScheme });
     await open("basic/no-failure");

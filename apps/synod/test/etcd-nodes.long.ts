@@ -102,16 +102,30 @@ test("streams that require a leader outlast an election and end with the majorit
     .toMatchObject({ members: [withUrl, withUrl, withUrl] });
 });
 
-test("with the longest election timeout, a watch that requires a leader waits for more than two timeouts", async () => {
+test("a serializable read sees its node's last put, also without a majority, and a watch waits for two of the longest election timeouts", async () => {
   const start = await newCluster(0, "--election-timeout-ms", "2000");
   const [left, ...others] = await Promise.all([start(1), start(2), start(3)]);
-  await expect.poll(() => left.get("/readyz")).toBe(200);
+  const key = btoa("key");
+  const read = (member: Member) => member.post("kv/range", { key, serializable: true });
+  const transact = async (member: Member) => {
+    const answer = await member.post("kv/txn", { success: [{ request_range: { key, serializable: true } }] });
+    return Object(answer).responses[0].response_range;
+  };
+  for (const member of [...others, left]) {
+    await expect.poll(() => member.get("/readyz")).toBe(200);
+    for (let count = 0; count < 30; count++) {
+      const value = btoa(String(count));
+      await member.post("kv/put", { key, value });
+      expect(await (count % 2 === 0 ? read : transact)(member)).toMatchObject({ kvs: [{ value }] });
+    }
+  }
   const watch = left.stream("watch", { "grpc-metadata-hasleader": "true" });
   watch.send([{ create_request: { key: btoa("a") } }]);
   await watch.next();
 
   const lostAtMs = performance.now();
   await Promise.all(others.map(({ node }) => node.signal("SIGKILL")));
+  expect(await read(left)).toMatchObject({ count: "1" });
   expect(await watch.next()).toMatchObject({ error: { message: "etcdserver: no leader" } });
   expect(performance.now() - lostAtMs).toBeGreaterThan(5000);
 });
@@ -175,29 +189,6 @@ test("each node reads and reports every write of the others at once, also after 
       expect(listed.map((each, place) => each.equals(values[place] ?? value))).toEqual(Array(index + 1).fill(true));
     }
   }
-});
-
-test("a serializable read sees the last put at the same node, and is still answered without a majority", async () => {
-  const start = await newCluster(0);
-  const members = await Promise.all([start(1), start(2), start(3)]);
-  const key = btoa("key");
-  const read = (member: Member) => member.post("kv/range", { key, serializable: true });
-  const transact = async (member: Member) => {
-    const answer = await member.post("kv/txn", { success: [{ request_range: { key, serializable: true } }] });
-    return Object(answer).responses[0].response_range;
-  };
-  for (const member of members) {
-    await expect.poll(() => member.get("/readyz")).toBe(200);
-    for (let count = 0; count < 30; count++) {
-      const value = btoa(String(count));
-      await member.post("kv/put", { key, value });
-      expect(await (count % 2 === 0 ? read : transact)(member)).toMatchObject({ kvs: [{ value }] });
-    }
-  }
-  const [last, ...others] = members;
-  await last.post("kv/put", { key });
-  await Promise.all(others.map(({ node }) => node.signal("SIGKILL")));
-  expect(await read(last)).toMatchObject({ count: "1" });
 });
 
 test("deleted keys are listed as of their revision after a node has missed them, and without a majority", async () => {

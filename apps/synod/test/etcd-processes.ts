@@ -86,6 +86,12 @@ export class Member {
   }
 }
 
+async function startRelays(workerData: Relays): Promise<void> {
+  const relays = new Worker(new URL("relay-thread.ts", import.meta.url), { workerData });
+  onTestFinished(async () => void (await relays.terminate()));
+  await once(relays, "message");
+}
+
 /** Returns a function that starts a node. Each message to or from a node takes `delayMs`. */
 export async function newCluster(
   delayMs: number,
@@ -95,15 +101,12 @@ export async function newCluster(
   const ports = await freePorts(9);
   const portsOf = (node: number) => ports.slice(3 * node - 3, 3 * node) as [number, number, number];
   const routes = [1, 2, 3].map(portsOf).map(([port, target]) => ({ port, target }));
-  const relays = new Worker(new URL("relay-thread.ts", import.meta.url), {
-    workerData: { delayMs, routes } satisfies Relays,
-  });
-  onTestFinished(async () => void (await relays.terminate()));
-  await once(relays, "message");
+  if (delayMs > 0) await startRelays({ delayMs, routes });
   const hosts = [1, 2, 3].flatMap((node) => ["--host", `${node}=127.0.0.1:${portsOf(node)[0]}`]);
   expect(await runHere(["init", "--dir", folder, ...hosts])).toMatchObject({ code: 0 });
   return async (node) => {
-    const [, listen, etcd] = portsOf(node);
+    const [advertised, behindRelay, etcd] = portsOf(node);
+    const listen = delayMs > 0 ? behindRelay : advertised;
     const program = new Program(
       ...["node", "--config", join(folder, `node${node}`, "node.yaml"), "--listen", `127.0.0.1:${listen}`],
       ...["--observe", "127.0.0.1:0", "--etcd", `127.0.0.1:${etcd}`, "--etcd-tls", "plain", ...flags],

@@ -12,6 +12,6 @@ export interface Relays {
 
 const { delayMs, routes } = workerData as Relays;
 const way = new Way();
-if (delayMs > 0) way.slow(delayMs);
+way.slow(delayMs);
 for (const route of routes) await openRelay({ ...route, waysOf: async () => ({ there: way, back: way }) });
 parentPort?.postMessage("listening");

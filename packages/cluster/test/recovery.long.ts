@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { Cluster, ConfigurationError, type ClusterOptions } from "../src/index.ts";
 import { filesOf, newFolder } from "./folders.ts";
+import { fromSources } from "./from-sources.ts";
 import { acceptorsOf, leaderOf, patient, soon } from "./load.ts";
 
 const counter = { url: new URL("./machines.ts", import.meta.url).href, factory: "newCounter" };
@@ -95,7 +96,7 @@ test("a folder in use is refused, in the same process and in another one", async
   await cluster.close();
 
   const script = join(import.meta.dirname, "holder.ts");
-  const child = spawn(process.execPath, ["--conditions=@synod/source", script, data], {
+  const child = spawn(process.execPath, [...fromSources, script, data], {
     stdio: ["pipe", "pipe", "inherit"],
   });
   try {

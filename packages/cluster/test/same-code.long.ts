@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { newFolder } from "./folders.ts";
+import { fromSources } from "./from-sources.ts";
 
 const imports = `import { Cluster } from ${JSON.stringify(new URL("../src/index.ts", import.meta.url))};
   import { defineMachine } from ${JSON.stringify(new URL("../../machines/src/index.ts", import.meta.url))};
@@ -18,7 +19,7 @@ const start = `const cluster = await Cluster.start({ nodes: 1, placement: "node"
 async function run(files, ...flags) {
   const cwd = newFolder();
   for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
-  const words = ["--conditions=@synod/source", ...flags, Object.keys(files)[0]];
+  const words = [...fromSources, ...flags, Object.keys(files)[0]];
   const { stdout, stderr } = await promisify(execFile)(process.execPath, words, { cwd });
   return (stdout + stderr).trim();
 }

@@ -2,6 +2,7 @@
  * Visits to the exhibits of some protocols. A checker finds each bug in the seed that `found.json` names, and the correct code
  * passes that seed. What the playground says about the run is true. `npm run museum-seeds` records the seeds.
  */
+import { inspect } from "node:util";
 import { expect, test } from "vitest";
 import { simulate } from "@synod/world";
 import { exhibits, found, linkTo, readSeedLink } from "../src/internal.ts";
@@ -79,6 +80,8 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
 ];
 
 export function testExhibits(isOf: (protocol: string) => boolean): void {
+  // Half of the exhibits share their seed and options with another one.
+  const passed = new Set<string>();
   test.each(exhibits.filter(({ simulation }) => isOf(simulation.name)))(
     "finds $name in its seed, tells it truly, and finds nothing in the correct code",
     ({ name, simulation, options }) => {
@@ -90,7 +93,10 @@ export function testExhibits(isOf: (protocol: string) => boolean): void {
       expect(violation?.checker, stale).toBe(checker);
       if (violation !== undefined) expectTrue(filmViolation(readSeedLink(linkTo(name)), violation), violation, facts);
       for (const [names, ...rules] of expected) if (names.test(name)) expect(rules).toContain(checker);
-      expect(simulate({ ...options, protocol: simulation.name, seed }).violation).toBeUndefined();
+      const correct = { ...options, protocol: simulation.name, seed };
+      const key = inspect(correct, { depth: Infinity });
+      if (!passed.has(key)) expect(simulate(correct).violation).toBeUndefined();
+      passed.add(key);
     },
   );
 }
