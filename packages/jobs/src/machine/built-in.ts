@@ -43,8 +43,12 @@ export interface ScheduleFigures {
 
 /** It must come after the machine of workflows in the executor's list, because it reads that one's figures. */
 export function builtInSchedules(workflows: ScheduledWorkflows): BuiltInMachine<ScheduleFigures> {
-  return { definition: defineSchedules(workflows), newWork: new Set(["define"]),
-    conversion: scheduleConversion, figures: scheduleFigures };
+  return {
+    definition: defineSchedules(workflows),
+    newWork: new Set(["define"]),
+    conversion: scheduleConversion,
+    figures: scheduleFigures,
+  };
 }
 
 function scheduleFigures(

@@ -1,7 +1,6 @@
 /** Starts runs in one process of an instance, with the real `Workflow`. So the instance takes them in the same command if it has room. */
-import { answerTo, command, promiseOf, type Link, type Routine } from "@synod/calls/internal";
+import { answerTo, command, promiseOf, type ClientOf, type Link, type Routine } from "@synod/calls/internal";
 import { decodeData } from "@synod/jobs/internal";
-import type { ClientOf } from "@synod/machines/internal";
 import { workflows } from "@synod/workflows/internal";
 import { Workflow, type Definition, type WorkflowRunner } from "@synod/workflows/internal/worker";
 import type { Input, Trail } from "./plan.ts";
