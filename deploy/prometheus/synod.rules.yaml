@@ -10,8 +10,7 @@ groups:
         annotations:
           summary: No node leads, so nothing can be written.
           action: >-
-            Start more than half of the members, and check that they can connect to each other's listen port. /readyz of each node
-            says what it needs.
+            Start a majority, and check that they reach each other's listen port. /readyz says what each needs.
 
       - alert: SynodNodeDown
         # A node that reports through OpenTelemetry has no `up`. It counts as down if it has reported within the last hour and no
@@ -43,7 +42,7 @@ groups:
         annotations:
           summary: >-
             The state machine of a node has failed: it does not answer, or cannot save snapshots.
-          action: The node's log has the cause. A replica that differs from the majority repairs itself, but the cause remains. docs/machines.md describes each case.
+          action: The node's log has the cause. A replica that differs repairs itself, but the cause remains. See docs/machines.md.
 
       - alert: SynodNodesDiffer
         expr: synod_different_nodes > 0
@@ -61,8 +60,7 @@ groups:
         annotations:
           summary: The disk of a node has not responded for 5 seconds, or the node itself for a minute.
           action: >-
-            Check the disk for errors and other load (dmesg, iostat). If the problem continues, stop the node; the other nodes
-            continue without it.
+            Check the disk for errors and other load (dmesg, iostat). If it persists, stop the node.
 
       - alert: SynodDiskFull
         expr: increase(synod_snapshots_without_room_total[10m]) > 0
@@ -134,9 +132,9 @@ groups:
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: A job has waited 10 minutes for a worker.
+          summary: A job or run has waited 10 minutes for a worker.
           action: >-
-            Start workers for the queue, or more of them. A queue synod/workflows/NAME needs an instance that runs that workflow.
+            Start more workers. A queue synod/workflows/NAME needs an instance with that workflow.
 
       - alert: SynodDeadLetters
         expr: max by (job, queue) (last_over_time(synod_queue_dead_letters[2m])) > 0
@@ -185,14 +183,14 @@ groups:
         annotations:
           summary: A part of a node's log or snapshot is damaged on disk.
           action: >-
-            The node continues and gets the missing data from the other nodes; its log names the damaged place. Check the disk for
+            The node gets the data from the others; its log names the place. Check the disk for
             errors (dmesg, smartctl), and replace the node if this happens again. A restart ends the alarm.
 
       - alert: SynodCertificateEnds
         expr: synod_certificate_end_timestamp_seconds - time() < 30 * 86400
         labels: { severity: warning }
         annotations:
-          summary: The certificate of a node is valid for less than 30 days. After that no node or client will accept the node.
+          summary: The certificate of a node ends within 30 days. Then nobody accepts the node.
           action: >-
             Renew it with synod certificate renew and copy it to the node, which uses it without a restart. A peer makes a new
             one by itself, unless you have given it one.
@@ -201,7 +199,7 @@ groups:
         expr: min by (job) (synod_authority_end_timestamp_seconds) - time() < 30 * 86400
         labels: { severity: warning }
         annotations:
-          summary: The authority of the cluster is valid for less than 30 days. After that no certificate is accepted.
+          summary: The authority of the cluster ends within 30 days. Then no certificate is accepted.
           action: Change to a new authority, as docs/certificates.md describes.
 
       - alert: SynodNodeNotReady
@@ -230,8 +228,7 @@ groups:
         annotations:
           summary: A node applies chosen commands too slowly.
           action: >-
-            After a long absence, wait until it has caught up. If it never does, its disk, processor or network is slower than
-            those of the other nodes.
+            After a long absence, wait until it has caught up. If it never does, its disk, processor or network is too slow.
 
       - alert: SynodElections
         # A restart of three nodes in turn changes the leader up to three times, and `increase` extrapolates.
@@ -240,7 +237,7 @@ groups:
         annotations:
           summary: The leader changes repeatedly, and writes wait each time.
           action: >-
-            Look for causes that delay a leader for longer than electionTimeoutMs: slow disks, busy processors, lost packets.
+            Look for delays above electionTimeoutMs: slow disks, busy processors, lost packets.
 
       - alert: SynodViewChanges
         expr: changes(synod_view[15m]) > 10
@@ -248,7 +245,7 @@ groups:
         annotations:
           summary: Members of derecho leave the view and return repeatedly, and writes wait each time.
           action: >-
-            The logs and /readyz of the nodes name the member. Look for causes that delay it by more than 500 ms: a slow disk, a
+            The logs and /readyz of the nodes name the member. Look for delays above 500 ms: a slow disk, a
             busy processor, lost packets.
 
       - alert: SynodClocksApart
@@ -257,8 +254,7 @@ groups:
         annotations:
           summary: A clock runs faster than leases allow, or jumped, or the leader's clock stopped.
           action: >-
-            The leader's log names the nodes. Look for virtual machines that are paused or moved while they run. Reads stay
-            correct: the leader no longer relies on these clocks, and with confirmed reads it never does.
+            The leader's log names the nodes. Look for virtual machines that are paused or moved while they run. Reads stay correct, because the leader stops relying on these clocks.
 
       - alert: SynodSlowDisk
         expr: >-
@@ -270,7 +266,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: One sync in a hundred takes more than 100 ms, and writes wait for it.
-          action: Put the data folder on a faster disk, or on a disk of its own. A disk that used to be fast may be about to fail.
+          action: Give the data folder a faster disk, or its own. A disk that has become slow may soon fail.
 
       - alert: SynodLogGrows
         expr: >-
@@ -302,8 +298,7 @@ groups:
         annotations:
           summary: Clients send more than the leader can process, and have to wait.
           action: >-
-            Let each client send several commands at once, so that they travel in fewer and larger requests, or distribute the
-            load over several clusters. A slow disk has the same effect.
+            Let each client send several commands at once, or use several clusters. A slow disk has the same effect.
 
       - alert: SynodBusy
         expr: rate(synod_thread_busy_seconds_total[5m]) > 0.9
@@ -311,7 +306,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A thread of a node uses all of its processor core.
-          action: Move reads to other nodes, use a faster processor, or distribute the load over several clusters.
+          action: Move reads to other nodes, use a faster processor, or use several clusters.
 
       - alert: SynodTurnedAway
         # A peer that restarts refuses the others for a moment, so a mismatch counts only if it lasts.

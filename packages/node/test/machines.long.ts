@@ -59,9 +59,9 @@ test("with cheap, a call that does not end fails alone, a reader subscribes, and
   expect((await answers.next()).value).toBe(10);
 });
 
-test("a machine fills the quota for all, and deletes, workers and its removal make room again", async () => {
+test("a machine fills the quota for all, and deletes and its removal make room again; jobs have the limit of rows", async () => {
   const world = await newCluster("multi", 1);
-  const quota = { "quota-bytes": String(2 ** 20) };
+  const quota = { "quota-bytes": String(2 ** 20), "row-limit-bytes": String(2 ** 21) };
   const [node] = await world.start({ machines, ...quota });
   await using cluster = await world.connect();
   const bank = cluster.clientOf(account);
@@ -84,11 +84,16 @@ test("a machine fills the quota for all, and deletes, workers and its removal ma
   await fill(() => bank.note(text, patient), { name: "QuotaExceeded" });
   await bank.forget(undefined, patient);
   await hasRoom();
-  await fill(() => queue.add(text, patient), { name: "QueueFull" });
+  const addJobs = async (): Promise<void> => {
+    for (let count = 0; count < 11; count++) await queue.add(text, patient);
+  };
+  await addJobs();
+  await expect(addJobs()).rejects.toMatchObject({ name: "QueueFull" });
+  expect(await learner()).toMatchObject({ isStoreFull: false });
   const worker = queue.work(() => undefined);
   await expect.poll(() => queue.counts(patient), soon).toMatchObject({ waiting: 0, active: 0 });
   await worker.close();
-  await hasRoom();
+  await queue.add(text, patient);
   await fill(() => bank.note(text, patient), { name: "QuotaExceeded" });
 
   await node?.close();
