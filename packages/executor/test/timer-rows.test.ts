@@ -167,7 +167,7 @@ test.each([0, 3, 4500])("%i earlier timers move into rows and run, although nobo
 
 test("calls wait while earlier timers move, and each executor goes on where the last one has ended", () => {
   const { node, order } = withEarlierTimers(4500);
-  const cancelled = [1, 4000, 4500];
+  const cancelled = [1, 4499, 4500];
   for (const isChosen of [true, false, true]) {
     expect(node.node.turn({ requests: [node.request("cancel", cancelled)], reads: [] }, isChosen).requests).toBe(0);
     node.restart();
