@@ -121,6 +121,19 @@ describe("a queue", () => {
     expect([query("all"), timers()]).toEqual([[], 0]);
   });
 
+  test("charges one attempt for a suspect that is lost alone, and then fails", () => {
+    const { add, work, end, pass } = newQueue();
+    add("a", { attempts: 3 });
+    const lose = (): Answer => {
+      const answer = work({ wanted: 1 });
+      pass(hourMs);
+      return answer;
+    };
+    lose();
+    lose();
+    expect(end(lose(), "failed", { wanted: 1 }).tasks).toMatchObject([{ id: "a", attempt: 2 }]);
+  });
+
   test("gives a worker only as many large jobs as fit into an answer", () => {
     const { add, work } = newQueue();
     for (const id of ["a", "b"]) add(id, { data: "x".repeat(512 * 1024) });

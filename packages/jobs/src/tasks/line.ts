@@ -150,8 +150,8 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
   /** Undoes a loss, before the worker's late result counts. */
   regain(task: Row): void {
     if (task.stage === "active") return;
+    if (task.suspicion?.isCharged !== true) task.attempt += 1;
     this.clear(task);
-    task.attempt += 1;
   }
 
   /** Undoes `take`. The task comes before all others. */

@@ -12,6 +12,8 @@ export interface Isolation {
 /** What a task's losses in a row have shown. As an isolation, it says how long the task waits for an instance with so few others. */
 export interface Suspicion extends Isolation {
   readonly losses: number;
+  /** Whether the last one has cost an attempt. */
+  readonly isCharged?: boolean;
 }
 
 /** The tasks of a lost instance are split into this many groups. */
@@ -34,7 +36,7 @@ export function afterLoss(
   if (before === undefined) return { losses: 1, maxJobs: Infinity, untilMs: nowMs };
   const losses = before.losses + (isGuilty ? 0 : 1);
   const maxJobs = Math.min(before.maxJobs, Math.ceil(together / groups));
-  return { losses, maxJobs, untilMs: nowMs + isolationMs(losses) };
+  return { losses, maxJobs, untilMs: nowMs + isolationMs(losses), isCharged: isGuilty };
 }
 
 /** The number of tasks that an instance may have now. */
