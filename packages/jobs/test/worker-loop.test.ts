@@ -6,7 +6,7 @@ import { expect, test, vi } from "vitest";
 import { queues } from "../src/machine/queues.ts";
 import { WorkerLoop } from "../src/worker/worker-loop.ts";
 
-/** A worker whose queue always has waiting jobs. The test answers its reports, and ends its jobs. */
+/** A worker whose queue has waiting jobs until the test says otherwise. The test answers its reports, and ends its jobs. */
 function scriptedWorker(generation: () => number, onError = (error: unknown): void => expect.fail(String(error))) {
   const sent: {
     readonly report: unknown;
@@ -16,6 +16,7 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
   const ends = new Map<string, () => void>();
   const checks = new Map<string, () => boolean>();
   const clock = { nowMs: 0 };
+  const line = { hasWaiting: true };
   let leases = 0;
   const ticks = new Set<() => void>();
   const link: Link = {
@@ -28,7 +29,7 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
         readCallName(reader);
         sent.push({ report: readPlainData(reader), resolve, reject });
       },
-      submitQuery: (_encode, _decode, resolve) => resolve({ answer: true } as never),
+      submitQuery: (_encode, _decode, resolve) => void (line.hasWaiting && resolve({ answer: true } as never)),
     },
     time: { now: () => clock.nowMs, every: (_ms, run) => (ticks.add(run), () => void ticks.delete(run)) },
     isClosed: () => false,
@@ -44,6 +45,7 @@ function scriptedWorker(generation: () => number, onError = (error: unknown): vo
   return {
     loop,
     clock,
+    line,
     pass(ms: number, stepMs: number): void {
       for (let left = ms; left > 0; left -= stepMs) {
         clock.nowMs += stepMs;
@@ -147,6 +149,22 @@ test.each([
   answer(["a", "b"]);
   pass(40_000, stepMs);
   expect([answer([], { term: 7 }), answer()]).toMatchObject([{ wasBlocked }, { news }]);
+});
+
+test.each([[[]], [["a"]]])("a claim with a late answer starts only when it is kept, beside the jobs %j", (running) => {
+  const { answer, clock, line, loop, mayStart } = scriptedWorker(() => 0);
+  line.hasWaiting = false;
+  answer([], { hasWaiting: false });
+  const claim = loop.claim();
+  clock.nowMs = 40_000;
+  loop.ask();
+  answer(running, { hasWaiting: false });
+  claim.answered({ task: { id: "z", hold: 1, data: "", attempt: 1 }, term: 7 });
+  for (let count = running.length; count < 2; count++) {
+    expect(mayStart("z")).toBeUndefined();
+    answer([], { hasWaiting: false });
+  }
+  expect(mayStart("z")).toBe(true);
 });
 
 test("a worker that must leave room for a suspect asks again only after a while", () => {

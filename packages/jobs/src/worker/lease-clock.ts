@@ -47,6 +47,11 @@ export class LeaseClock {
     return this.#blockedAt > this.#renewedAt || (this.#stopTicks !== undefined && this.#isTickLate(this.#time.now()));
   }
 
+  /** The first task of a worker may come with a late answer. Then a later renewal was perhaps for another term. */
+  restart(sentAt: number): void {
+    this.#renewedAt = sentAt;
+  }
+
   renew(sentAt: number): void {
     this.#renewedAt = Math.max(this.#renewedAt, sentAt);
   }

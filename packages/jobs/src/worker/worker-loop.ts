@@ -227,6 +227,7 @@ export class WorkerLoop<Taken extends TakenTask> {
   }
 
   #receive(tasks: readonly Taken[], term: number, sentAt: number): void {
+    if (tasks.length > 0 && this.#held.live.size === 0) this.#clock.restart(sentAt);
     for (const task of tasks) this.#heldBack.push(this.#held.add(task, term));
     if (this.#held.areCovered) this.#clock.renew(sentAt);
     this.#tickWhileNeeded();
@@ -236,7 +237,7 @@ export class WorkerLoop<Taken extends TakenTask> {
   /** After a late answer, as in a failover, the lease is renewed first. If that is late, too, the timeout is too short. */
   #startHeldBack(isLastChance: boolean): void {
     const { mustRenew, isTrusted } = this.#clock;
-    if (mustRenew && !isLastChance) return;
+    if ((mustRenew || !this.#held.areCovered) && !isLastChance) return;
     for (const held of this.#heldBack.splice(0)) {
       if (!this.#held.live.has(held)) continue;
       if (this.#closing.signal.aborted) this.#held.end(held, "released");
