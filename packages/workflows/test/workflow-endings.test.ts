@@ -18,6 +18,17 @@ const seats = defineMachine(import.meta, {
   queries: { count: (state) => state.size },
 });
 
+test("the instance that has a run gets its error at once, although another step is still under way", async () => {
+  await using cluster = testCluster();
+  const fail = () => Promise.reject(new FinalError("down"));
+  const flow = cluster.workflow("flow", (run) => Promise.all([run.step("a", fail), run.step("b", forever)]), quiet);
+  await cluster.advance(0);
+  const { id, result } = await flow.start();
+  await expect(result()).rejects.toThrow("down");
+  await expect(flow.result(id)).rejects.toThrow("down");
+  await flow.close({ deadlineMs: 0 });
+});
+
 describe("one retry", () => {
   function outage(cluster) {
     const system = { isDown: true, done: [] as number[] };

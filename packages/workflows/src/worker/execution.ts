@@ -50,6 +50,8 @@ export interface Hold {
   readonly hold: number;
   readonly lost: AbortSignal;
   readonly mayStart: () => boolean;
+  /** The run is paused or has failed, and the hold lasts only for the attempts under way. */
+  readonly stayOn: () => void;
 }
 
 /** The longest delay of Node's timers. */
@@ -313,6 +315,7 @@ export class Execution {
 
   #stayOn(): void {
     this.#isLate = true;
+    this.#hold.stayOn();
     this.#stopLateTimer = this.#instance.link.time.every(lateMs, () => {
       for (const [key, { hasTimeout, abort }] of [...this.#attempts]) {
         if (hasTimeout) continue;

@@ -98,8 +98,7 @@ export class WorkflowRunner {
       visibilityTimeoutMs: link.leaseMs ?? leaseMs,
       patienceMs,
       leavesEnds: true,
-      start: (task, lost, ended, mayStart) =>
-        run(this.#hold(task, { hold: task.hold, lost: lost.signal, mayStart }), () => ended(), rethrow),
+      start: (task, lost, ended, mayStart) => run(this.#hold(task, lost.signal, mayStart), () => ended(), rethrow),
       beforeAsking: (wanted) => run(this.#adopt(wanted), () => undefined, rethrow),
       onError: (error) => void (this.#closing.signal.aborted || link.isClosed() || onError(error)),
     });
@@ -119,12 +118,14 @@ export class WorkflowRunner {
     if (this.#mayAdopt || this.#adoptFrom !== undefined) this.#loop?.ask();
   }
 
-  *#hold(task: TakenRun, hold: Hold): Routine<void> {
+  *#hold(task: TakenRun, lost: AbortSignal, mayStart: Hold["mayStart"]): Routine<void> {
     const awaiting: ((result: StepOutcome | undefined) => void)[] = [];
+    const answer = (result?: StepOutcome): void => {
+      if (this.#awaiting.get(task.id) === awaiting) this.#awaiting.delete(task.id);
+      for (const resolve of awaiting.splice(0)) resolve(result);
+    };
     this.#awaiting.set(task.id, awaiting);
-    const result = yield* this.#work(task, hold);
-    if (this.#awaiting.get(task.id) === awaiting) this.#awaiting.delete(task.id);
-    for (const resolve of awaiting) resolve(result);
+    answer(yield* this.#work(task, { hold: task.hold, lost, mayStart, stayOn: answer }));
   }
 
   /** Returns the result, if the run completes. */
