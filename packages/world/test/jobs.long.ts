@@ -45,20 +45,30 @@ test.each([
   {
     mistake: "a failed job counts as completed",
     machines: queuesWith({
-      work: (state, report, context) =>
-        work(state, { ...report, completed: [...report.completed, ...report.failed.map(([id]) => id)] }, context),
+      work(state, report, context) {
+        const news = report.news.map(([id, hold, outcome]) => [id, hold, outcome === "failed" ? "completed" : outcome]);
+        return work(state, { ...report, news }, context);
+      },
     }),
     found: /is lost/,
   },
   {
     mistake: "a worker is not told that its completion came too late",
-    machines: queuesWith({ work: (...given) => ({ ...work(...given), isLost: false }) }),
+    machines: queuesWith({ work: (...given) => ({ ...work(...given), gone: [] }) }),
     found: /was told of no loss/,
   },
   {
     mistake: "a lease ends too early",
     machines: queuesWith({ work: (state, report, context) => work(state, { ...report, timeoutMs: 100 }, context) }),
     found: /whose signal has not fired/,
+  },
+  {
+    mistake: "a job does not stay with its worker after the lease has expired",
+    machines: queuesWith({
+      work: (state, report, context) =>
+        work(state, { ...report, news: report.news.filter(([, , outcome]) => outcome !== "kept") }, context),
+    }),
+    found: /starts again on its instance/,
   },
   {
     mistake: "each instance may start a run",

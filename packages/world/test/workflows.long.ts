@@ -1,5 +1,5 @@
 import type { MachineDefinition } from "@synod/machines/internal";
-import { decodeEntry, workflows } from "@synod/workflows/internal";
+import { decodeEntries, workflows } from "@synod/workflows/internal";
 import { WorkflowRunner } from "@synod/workflows/internal/worker";
 import { setImmediate } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
@@ -41,7 +41,7 @@ function workflowsWith(commands: Partial<typeof workflows.commands>): readonly M
   return [{ ...workflows, commands: { ...workflows.commands, ...commands } }];
 }
 
-const { advance, finish, signal, join, cancel } = workflows.commands;
+const { advance, signal, join, cancel, work } = workflows.commands;
 
 test.each([
   {
@@ -57,10 +57,9 @@ test.each([
   {
     mistake: "a run drops its signals at its end",
     machines: workflowsWith({
-      finish(all, report, context) {
-        const receipt = finish(all, report, context);
-        const run = all.get(report.workflow).runs.get(report.id);
-        if (run.state === "completed") run.signals = undefined;
+      advance(all, report, context) {
+        const receipt = advance(all, report, context);
+        if (receipt.status === "completed") all.runs.update([report.workflow, report.id], { signals: 0 });
         return receipt;
       },
     }),
@@ -71,7 +70,8 @@ test.each([
     machines: workflowsWith({
       signal(all, sent, context) {
         const isAccepted = signal(all, sent, context);
-        all.get(sent.workflow).runs.get(sent.id).signals?.reverse();
+        const { token, news } = all.runs.get([sent.workflow, sent.id]);
+        if (isAccepted) all.signals.update([token, sent.name, news], { at: -news });
         return isAccepted;
       },
     }),
@@ -108,12 +108,22 @@ test.each([
     mistake: "a report needs neither the hold nor the latest revision",
     machines: workflowsWith({
       advance(all, report, context) {
-        const { revision } = all.get(report.workflow).runs.get(report.id);
-        const machine = (other) => ({ ...context.machine(other), holds: () => true });
-        return advance(all, { ...report, revision }, Object.create(context, { machine: { value: machine } }));
+        const { revision, hold } = all.runs.get([report.workflow, report.id]);
+        return advance(all, { ...report, revision, hold }, context);
       },
     }),
     found: /runs again|has passed on/,
+  },
+  {
+    mistake: "a run does not stay on its instance after the lease has expired",
+    machines: workflowsWith({
+      work(all, report, context) {
+        const news = report.news.map(([id, hold, outcome]) => [id, outcome === "kept" ? 0 : hold, outcome]);
+        const answer = work(all, { ...report, news }, context);
+        return { ...answer, gone: report.news.map(([, hold]) => hold) };
+      },
+    }),
+    found: /runs again on its instance/,
   },
   {
     mistake: "a cancel runs no clean-up",
@@ -130,17 +140,13 @@ test.each([
     machines: workflowsWith({
       advance(all, report, context) {
         const receipt = advance(all, report, context);
-        const history = all.get(report.workflow)?.runs.get(report.id)?.history;
-        const before = history?.at(-2);
-        const last = history?.at(-1);
+        const name = [report.workflow, report.id];
+        const { tail } = all.runs.get(name);
+        const texts = tail.split(/(?=\["\w+ \d+ \w*",)/);
+        const [before, last] = decodeEntries(tail).slice(-2);
         // These two were under way together.
-        if (
-          before &&
-          last &&
-          [before, last].every((entry) => decodeEntry(entry).key.endsWith(" work")) &&
-          decodeEntry(last).startedAt === decodeEntry(before).startedAt
-        )
-          history?.splice(-2, 2, last, before);
+        if (last && [before, last].every(({ key }) => key.endsWith(" work")) && last.startedAt === before.startedAt)
+          all.runs.update(name, { tail: [...texts.slice(0, -2), texts.at(-1), texts.at(-2)].join("") });
         return receipt;
       },
     }),

@@ -66,7 +66,8 @@ export function jobCast(
   let made = 0;
   return {
     ...cast,
-    clients: 2 + randomness.integer(2, 3),
+    // An instance that is alone keeps its jobs after its lease has expired.
+    clients: 2 + randomness.integer(1, 3),
     // A run that is shrunk to one client has an instance, because no job would end without one.
     newCaller(surroundings) {
       const options = { ...shared, surroundings, askReplica: surroundings.send };

@@ -54,7 +54,8 @@ export function workflowCast(setting: Setting, { machines = [], Runner = Workflo
   let made = 0;
   return {
     ...cast,
-    clients: 1 + setting.randomness.stream("workflow-cast").integer(2, 3),
+    // An instance that is alone keeps its runs after its lease has expired.
+    clients: 1 + setting.randomness.stream("workflow-cast").integer(1, 3),
     newCaller(surroundings) {
       const options = { ...shared, surroundings, askReplica: surroundings.send };
       if (++made === 2) return new Starter(options, instances);
