@@ -2,12 +2,11 @@
 import { defineMachine, type CommandContext } from "@synod/machines";
 import { QuotaExceeded } from "@synod/machines/internal";
 import { MemoryRows } from "@synod/rows";
-import { writeExact } from "@synod/values/internal";
-import { ByteWriter } from "@synod/wire";
 import { expect, test, vi } from "vitest";
 import { Journal } from "../src/journal.ts";
 import { Machine } from "../src/machine.ts";
 import { Rows } from "../src/rows.ts";
+import { storeEarlier } from "./earlier-machine.ts";
 import { oneExecutor } from "./one-executor.ts";
 
 type Context = CommandContext<{ ring: unknown }>;
@@ -53,15 +52,7 @@ function newNode(quotaBytes = Infinity) {
 function withEarlierTimers(count: number) {
   const node = newNode();
   const timers = numbers(count).map((id) => [id, { at: (count - id) >> 1, command: "ring", input: id }] as const);
-  const base = new ByteWriter();
-  const sizeBytes = writeExact(base, [{ rung: [] }, { last: count + 5, byId: new Map(timers) }]);
-  const rows = new Rows(() => new MemoryRows());
-  rows.begin(undefined);
-  const journal = new Journal(rows, bells.name);
-  journal.begin(base.view());
-  journal.save({ version: 1, sizeBytes, timers: count });
-  node.node.data.applyItem({ kind: "rows", machine: "", body: rows.takeBlock() ?? new Uint8Array(0) });
-  node.node.data.summaries.set(bells.name, journal.summary);
+  storeEarlier(node.node, bells.name, 1, { rung: [] }, { last: count + 5, byId: new Map(timers) });
   const order = timers.toSorted(([, one], [, other]) => one.at - other.at).map(([id]) => id);
   return { node, order };
 }
