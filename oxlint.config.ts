@@ -90,7 +90,10 @@ const noFakeTime = Object.entries(fakeable).flatMap(([module, names]) =>
 
 const allSources = ["{packages,apps}/*/src/**/*.{ts,tsx}"];
 const allTests = ["{packages,apps}/*/test/**"];
-const machineFolders = ["packages/{jobs,workflows}/src/machine/**/*.ts"];
+const machineFolders = [
+  "packages/{jobs,workflows}/src/{machine,tasks}/**/*.ts",
+  "packages/{jobs,workflows}/src/built-in.ts",
+];
 const internalEntries = workspacePackages().flatMap(({ folder, exports }) =>
   [...exports]
     .filter(([subpath]) => subpath.includes("/internal"))

@@ -1,6 +1,6 @@
 /** The names that only Synod's own packages use. They may change in any release. */
 export { boundedFigures } from "./machine/bounded-figures.ts";
-export { builtInQueues, builtInSchedules, type QueueFigures, type ScheduleFigures } from "./machine/built-in.ts";
+export { builtInQueues, builtInSchedules, type QueueFigures, type ScheduleFigures } from "./built-in.ts";
 export { decodeData, encodeData } from "./machine/job-data.ts";
 export type { TakenJob } from "./machine/job-line.ts";
 export { oldestWaitingMs, type JobPage, type QueueSummary } from "./machine/job-lists.ts";

@@ -3,7 +3,7 @@ import type { MachineDefinition } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { storeEarlier } from "../../executor/test/earlier-machine.ts";
 import { oneExecutor } from "../../executor/test/one-executor.ts";
-import { builtInQueues, builtInSchedules } from "../src/machine/built-in.ts";
+import { builtInQueues, builtInSchedules } from "../src/built-in.ts";
 import { queues } from "../src/machine/queues.ts";
 import { schedules } from "../src/machine/schedules.ts";
 

@@ -1,7 +1,7 @@
 /** The rules of docs/jobs.md, for the commands that workers and instances send. */
 import { describe, expect, test } from "vitest";
 import { oneExecutor } from "../../executor/test/one-executor.ts";
-import { builtInQueues, builtInSchedules } from "../src/machine/built-in.ts";
+import { builtInQueues, builtInSchedules } from "../src/built-in.ts";
 import { queueTables, type TakenJob } from "../src/machine/job-line.ts";
 import type { JobPage } from "../src/machine/job-lists.ts";
 import { newJob, type NewJob } from "../src/machine/new-job.ts";

@@ -2,7 +2,7 @@ import { encodeRule, schedules } from "@synod/jobs/internal";
 import { defineMachine } from "@synod/machines/internal";
 import { expect, test } from "vitest";
 import { oneExecutor } from "../../executor/test/one-executor.ts";
-import { builtInMachines } from "../src/machine/built-in.ts";
+import { builtInMachines } from "../src/built-in.ts";
 
 function start() {
   const executor = oneExecutor(

@@ -2,11 +2,11 @@
 import { boundedFigures, builtInQueues, builtInSchedules } from "@synod/jobs/internal";
 import type { QueueFigures, ScheduledWorkflows, ScheduleFigures } from "@synod/jobs/internal";
 import { requireText, type BuiltInMachine } from "@synod/machines/internal";
-import { workflowConversion } from "../migrations/workflows.ts";
-import { encodeSignal, encodeValue, workflowLimits } from "./limits.ts";
-import { workflowSummaryOf, type WorkflowSummary } from "./reads.ts";
-import type { WorkflowTables } from "./tables.ts";
-import { workflows } from "./workflows.ts";
+import { workflowConversion } from "./migrations/workflows.ts";
+import { encodeSignal, encodeValue, workflowLimits } from "./machine/limits.ts";
+import { workflowSummaryOf, type WorkflowSummary } from "./machine/reads.ts";
+import type { WorkflowTables } from "./machine/tables.ts";
+import { workflows } from "./machine/workflows.ts";
 
 export interface BuiltInFigures extends QueueFigures, ScheduleFigures {
   readonly workflows: readonly WorkflowSummary[];

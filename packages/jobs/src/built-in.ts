@@ -1,17 +1,17 @@
 /** What executors must know about the machines of queues and schedules. */
 import { QueueFull, textOf, type BuiltInMachine, type FailedTimer } from "@synod/machines/internal";
 import { noLimit } from "@synod/values/internal";
-import { boundedFigures } from "./bounded-figures.ts";
-import { encodeData } from "./job-data.ts";
-import { summaryOf, type QueueSummary } from "./job-lists.ts";
-import { jobLimits } from "../limits.ts";
-import { queueConversion } from "../migrations/queues.ts";
-import { scheduleConversion } from "../migrations/schedules.ts";
-import type { QueueTables } from "./job-line.ts";
-import { newJob, timerQueueOf } from "./new-job.ts";
-import { queues } from "./queues.ts";
-import { defineSchedules, type ScheduledWorkflows, type ScheduleTables } from "./schedules.ts";
-import { unservedSchedules, type UnservedSchedule, type WorkflowLoad } from "./unserved-schedules.ts";
+import { boundedFigures } from "./machine/bounded-figures.ts";
+import { encodeData } from "./machine/job-data.ts";
+import { summaryOf, type QueueSummary } from "./machine/job-lists.ts";
+import { jobLimits } from "./limits.ts";
+import { queueConversion } from "./migrations/queues.ts";
+import { scheduleConversion } from "./migrations/schedules.ts";
+import type { QueueTables } from "./machine/job-line.ts";
+import { newJob, timerQueueOf } from "./machine/new-job.ts";
+import { queues } from "./machine/queues.ts";
+import { defineSchedules, type ScheduledWorkflows, type ScheduleTables } from "./machine/schedules.ts";
+import { unservedSchedules, type UnservedSchedule, type WorkflowLoad } from "./machine/unserved-schedules.ts";
 
 /** A queue whose next job has waited this long is in trouble. */
 const slowMs = 60_000;
