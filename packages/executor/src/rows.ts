@@ -26,6 +26,8 @@ interface Entry extends Cell {
   /** Whether it was written since the last block, and its value before that. */
   isDirty: boolean;
   before: string | undefined;
+  /** The half of the cache in which it was last used; 0 if it is in neither. */
+  half: number;
 }
 
 const defaultCacheBytes = 32 * 1024 * 1024;
@@ -56,16 +58,18 @@ export class Rows {
   #sizeBytes = 0;
   /** The store has at least this many blocks. Undefined until the feed has said that. */
   #stored: number | undefined;
-  /** The entries that the store may lack. They are sorted only when a scan needs that. */
-  #changed = new Map<string, Entry>();
+  /** The changed entries, and those in the cache. */
+  #entries = new Map<string, Entry>();
+  /** The changed ones, which are sorted only when a scan needs that. */
   #sorted = newSortedMap<Entry>();
   #unsorted: Entry[] = [];
   readonly #gaps = new Gaps();
   /** The entries of each block that the store lacks, beginning with the oldest. */
   #blocks: { readonly number: number; readonly entries: readonly Entry[] }[] = [];
   /** The cache forgets its older half when the newer one is full. */
-  #recent = new Map<string, Entry>();
-  #older = new Map<string, Entry>();
+  #recent: Entry[] = [];
+  #older: Entry[] = [];
+  #half = 1;
   #recentBytes = 0;
   /** A write usually follows a read of its row. */
   #last: Entry | undefined;
@@ -97,13 +101,13 @@ export class Rows {
     this.#position = noRows;
     this.#sizeBytes = 0;
     this.#stored = undefined;
-    this.#changed = new Map();
+    this.#entries = new Map();
     this.#sorted = newSortedMap();
     this.#unsorted = [];
     this.#gaps.clear();
     this.#blocks = [];
-    this.#recent = new Map();
-    this.#older = new Map();
+    this.#recent = [];
+    this.#older = [];
     this.#last = undefined;
     this.#dirty = [];
     this.#dirtyBytes = 0;
@@ -121,7 +125,7 @@ export class Rows {
     if (number <= this.#stored) return;
     const entries: Entry[] = [];
     readWrites(block, (key, row) => {
-      const entry = this.#known(key) ?? newEntry(key, undefined);
+      const entry = this.#entries.get(key) ?? this.#added(key, undefined);
       this.#change(entry, row?.value);
       entry.checksum = row?.checksum ?? 0;
       entry.block = number;
@@ -170,7 +174,7 @@ export class Rows {
 
   /** `set` for a key that has no row, without a read. */
   add(key: string, value: string): void {
-    this.#write(this.#known(key) ?? newEntry(key, undefined), value);
+    this.#write(this.#entries.get(key) ?? this.#added(key, undefined), value);
   }
 
   /**
@@ -298,7 +302,6 @@ export class Rows {
     entry.decoded = undefined;
     if (entry.isChanged) return;
     entry.isChanged = true;
-    this.#changed.set(key, entry);
     this.#unsorted.push(entry);
   }
 
@@ -310,21 +313,32 @@ export class Rows {
       for (const entry of entries) {
         if (entry.block > stored || !entry.isChanged) continue;
         entry.isChanged = false;
-        this.#changed.delete(entry.key);
         if (isSorted) this.#sorted.delete(entry.key);
         entry.block = 0;
-        this.#cache(entry);
+        // Few deleted rows are read again.
+        if (entry.value === undefined) this.#forget(entry);
+        else this.#cache(entry, true);
       }
     }
+    this.#last = undefined;
     this.#unsorted = this.#unsorted.filter(({ block }) => block > stored);
     this.#stored = stored;
   }
 
   #known(key: string): Entry | undefined {
-    const entry = this.#recent.get(key) ?? this.#changed.get(key);
-    if (entry !== undefined) return entry;
-    const older = this.#older.get(key);
-    return older && this.#cache(older);
+    const entry = this.#entries.get(key);
+    return entry === undefined || entry.isChanged ? entry : this.#cache(entry);
+  }
+
+  #added(key: string, row: Row | undefined): Entry {
+    const entry = newEntry(key, row);
+    this.#entries.set(key, entry);
+    return entry;
+  }
+
+  #forget(entry: Entry): void {
+    entry.half = 0;
+    this.#entries.delete(entry.key);
   }
 
   #entryOf(key: string): Entry {
@@ -333,22 +347,27 @@ export class Rows {
   }
 
   #scanned(row: Row, isCached: boolean): Entry {
-    if (isCached) return this.#known(row.key) ?? this.#cache(newEntry(row.key, row));
-    return this.#recent.get(row.key) ?? newEntry(row.key, row);
+    if (isCached) return this.#known(row.key) ?? this.#cache(this.#added(row.key, row));
+    return this.#entries.get(row.key) ?? newEntry(row.key, row);
   }
 
   #load(key: string): Entry {
     const row = this.#reading(() => this.#openView.get(key));
-    return this.#cache(newEntry(key, row));
+    return this.#cache(this.#added(key, row));
   }
 
-  #cache(entry: Entry): Entry {
-    this.#recent.set(entry.key, entry);
+  /** @param hasGrown whether its size may differ from that with which it was counted */
+  #cache(entry: Entry, hasGrown = false): Entry {
+    if (entry.half === this.#half && !hasGrown) return entry;
+    entry.half = this.#half;
+    this.#recent.push(entry);
     this.#recentBytes += entryBytes + entry.key.length + valueFactor * (entry.value?.length ?? 0);
     if (this.#recentBytes <= this.#cacheBytes / 2) return entry;
     this.#last = undefined;
+    for (const old of this.#older) if (old.half === this.#half - 1 && !old.isChanged) this.#forget(old);
+    this.#half += 1;
     this.#older = this.#recent;
-    this.#recent = new Map();
+    this.#recent = [];
     this.#recentBytes = 0;
     return entry;
   }
@@ -410,6 +429,7 @@ function newEntry(key: string, row: Row | undefined): Entry {
     isChanged: false,
     isDirty: false,
     before: undefined,
+    half: 0,
   };
 }
 
