@@ -215,6 +215,29 @@ describe("lost jobs", () => {
     return { ...machine, lose };
   }
 
+  test("stay for a second with their worker if another of its instance asks, because that was only blocked", () => {
+    const { lose, work, end, pass } = withLosses(["a", "b"]);
+    const first = lose(1);
+    const sibling = { instance: first.lease, wanted: 1 };
+    expect(work(sibling)).toMatchObject({ tasks: [], isLimited: true });
+    expect(end(first, "kept").gone).toEqual([]);
+    const forgotten = { instance: lose(1).lease, wanted: 1 };
+    expect(work(forgotten).tasks).toEqual([]);
+    pass(1000);
+    expect(idsOf(work(forgotten))).toEqual(["b"]);
+  });
+
+  test("of an abandoned lease go on, although the instance is kept alive", () => {
+    const { work, command, pass, counts } = withLosses(["a"]);
+    const { lease } = work({ wanted: 1, timeoutMs });
+    work({ instance: lease, abandoned: [lease] });
+    for (let round = 0; round < 4; round++) {
+      command("keepAlive", lease);
+      pass(timeoutMs / 4);
+    }
+    expect(counts()).toMatchObject({ waiting: 1, active: 0 });
+  });
+
   test("all go on at once after a first loss, with all their attempts", () => {
     const { lose, work } = withLosses(upTo(50));
     lose();

@@ -174,3 +174,16 @@ test("a worker that must leave room for a suspect asks again only after a while"
   pass(500, 250);
   expect(answer()).toMatchObject({ wanted: 1 });
 });
+
+test("a worker does not take many short blocks of its process for an outage", () => {
+  const errors: unknown[] = [];
+  const { answer, pass } = scriptedWorker(
+    () => 0,
+    (error) => void errors.push(error),
+  );
+  answer(["a", "b"]);
+  pass(40_000, 4000);
+  expect(errors).toEqual([]);
+  pass(24_000, 250);
+  expect(errors).toMatchObject([{ id: "a" }, { id: "b" }]);
+});

@@ -13,6 +13,8 @@ export interface Worker {
 }
 
 export interface Lease extends Worker {
+  /** 0 if its worker has abandoned it. */
+  instance: number;
   readonly queue: string;
   /** A random number, by which the worker notices that its lease has expired and begun anew. */
   readonly term: number;
@@ -97,6 +99,14 @@ export class Leases {
     const lease = { ...stored };
     this.#open.set(id, lease);
     return lease;
+  }
+
+  /** It must expire, so `keepAlive` must not find it. */
+  abandon(id: number): void {
+    const lease = this.open(id);
+    if (lease === undefined) return;
+    this.endIsolation(lease.instance);
+    lease.instance = 0;
   }
 
   /** Returns whether the lease has expired. Otherwise the next check follows. */

@@ -44,6 +44,7 @@ export interface LineParts<Row extends Task> {
 
 /** An alarm changes about this many rows, and leaves the rest to the next one. */
 const alarmRows = 500;
+const reservedMs = 1000;
 
 export function newLine(name: string): LineRow {
   const counts = { blocked: 0, delayed: 0, waiting: 0, active: 0, dead: 0, completed: 0 };
@@ -132,6 +133,7 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
 
   /** Begins an attempt, unless the instance must leave room for a suspect. */
   take(task: Row, lease: Lease): boolean {
+    if (this.#isReserved(task, lease)) return false;
     const hold = randomId(this.#context.random);
     if (!this.leases.admit(lease.instance, task.suspicion, hold)) return false;
     this.#activate(task, lease, hold);
@@ -168,7 +170,7 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
     if (isGuilty && this.endIfSpent(task)) return;
     // The timeout was pause enough.
     this.release(task);
-    task.suspicion = afterLoss(task.suspicion, together, isGuilty, this.#context.now);
+    task.suspicion = { ...afterLoss(task.suspicion, together, isGuilty, this.#context.now), instance };
     task.hold = hold;
     if (isGuilty) task.attempt += 1;
   }
@@ -233,6 +235,16 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
 
   #flush(): void {
     for (const task of this.#open.values()) this.#tasks.put(task);
+  }
+
+  /** If the instance that has lost the task asks, it was only blocked. Its worker that still runs the task is about to say so. */
+  #isReserved(task: Row, { instance }: Lease): boolean {
+    const { suspicion, hold } = task;
+    if (hold === 0 || suspicion?.instance !== instance) return false;
+    const { now } = this.#context;
+    const { reservedUntilMs = now + reservedMs } = suspicion;
+    task.suspicion = { ...suspicion, reservedUntilMs };
+    return now < reservedUntilMs;
   }
 
   #activate(task: Row, lease: Lease, hold: number): void {

@@ -14,6 +14,9 @@ export interface Suspicion extends Isolation {
   readonly losses: number;
   /** Whether the last one has cost an attempt. */
   readonly isCharged?: boolean;
+  /** The instance that has lost it last, and until when only its former worker there may have it. */
+  readonly instance?: number;
+  readonly reservedUntilMs?: number;
 }
 
 /** The tasks of a lost instance are split into this many groups. */

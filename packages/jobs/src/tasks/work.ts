@@ -15,6 +15,8 @@ export interface WorkerReport extends Worker {
   /** The term that covers its running tasks as far as it knows, or 0. */
   readonly term: number;
   readonly news: readonly TaskNews[];
+  /** Its former leases, which may cover tasks that it does not know. */
+  readonly abandoned?: readonly number[] | undefined;
   /** Whether its process was blocked since the last renewal, which any of its tasks may have done. */
   readonly wasBlocked: boolean;
   /** The number of further tasks that it wants. */
@@ -44,6 +46,7 @@ export function work<Row extends Task, Taken>(
 ): Assignment<Taken> {
   requireWhole("wanted", report.wanted, 0, jobLimits.pageJobs);
   const lease = line.leases.renew(report, line.row.name);
+  for (const id of report.abandoned ?? []) line.leases.abandon(id);
   const gone: number[] = [];
   const released: Row[] = [];
   for (const news of report.news) {

@@ -15,6 +15,8 @@ export class LeaseClock {
   #tickedAt = 0;
   /** When a tick last came so late that the process must have been blocked. */
   #blockedAt = -Infinity;
+  /** The time in shorter blocks since then, or since the last renewal. */
+  #busyMs = 0;
   #stopTicks: (() => void) | undefined;
 
   /** @param patienceMs how long running tasks go on without an answer, if that is longer than the timeout */
@@ -39,7 +41,7 @@ export class LeaseClock {
 
   /** Whether the running tasks must stop. The time for which the process was blocked says nothing about the cluster. */
   get isCutOff(): boolean {
-    return this.#time.now() - Math.max(this.#renewedAt, this.#blockedAt) >= this.#patienceMs;
+    return this.#time.now() - Math.max(this.#renewedAt, this.#blockedAt) - this.#busyMs >= this.#patienceMs;
   }
 
   /** Whether the process was blocked since the last renewal. If not, a late renewal is the fault of an outage. */
@@ -50,19 +52,25 @@ export class LeaseClock {
   /** The first task of a worker may come with a late answer. Then a later renewal was perhaps for another term. */
   restart(sentAt: number): void {
     this.#renewedAt = sentAt;
+    this.#busyMs = 0;
   }
 
   renew(sentAt: number): void {
-    this.#renewedAt = Math.max(this.#renewedAt, sentAt);
+    if (sentAt > this.#renewedAt) this.restart(sentAt);
   }
 
   /** Begins to tick, unless it does already. */
   start(onTick: () => void): void {
     if (this.#stopTicks !== undefined) return;
+    const tickMs = Math.min(250, this.#timeoutMs / 20);
     this.#tickedAt = this.#time.now();
-    this.#stopTicks = this.#time.every(Math.min(250, this.#timeoutMs / 20), () => {
+    this.#stopTicks = this.#time.every(tickMs, () => {
       const nowMs = this.#time.now();
-      if (this.#isTickLate(nowMs)) this.#blockedAt = nowMs;
+      const lateMs = nowMs - this.#tickedAt - tickMs;
+      if (this.#isTickLate(nowMs)) {
+        this.#blockedAt = nowMs;
+        this.#busyMs = 0;
+      } else if (lateMs > tickMs) this.#busyMs += lateMs;
       this.#tickedAt = nowMs;
       onTick();
     });

@@ -63,6 +63,8 @@ export interface Claim<Taken> {
 
 /** A worker that must leave room for a suspect asks again after this time, or when one of its tasks ends. */
 const limitedMs = 500;
+/** Older ones have expired by the time that a worker has abandoned so many. */
+const maxAbandoned = 1000;
 const tooSlow = "its worker did not reach the cluster in time";
 
 export class WorkerLoop<Taken extends TakenTask> {
@@ -77,6 +79,8 @@ export class WorkerLoop<Taken extends TakenTask> {
   #claims = 0;
   #wanted = 0;
   #lease: number;
+  /** The former leases, until the cluster has heard of them. */
+  #abandoned: readonly number[] = [];
   /** The generation of the cluster when the lease was chosen. */
   #generation: number | undefined;
   #stopKeepAlive: (() => void) | undefined;
@@ -154,7 +158,7 @@ export class WorkerLoop<Taken extends TakenTask> {
       if (isClosing && this.#held.isEmpty && this.#claims === 0) break;
       this.#tickWhileNeeded();
       const mustRenew = this.#held.live.size > 0 && this.#clock.mustRenew;
-      if (this.#wantsTasks || mustRenew || this.#held.hasNews) yield* this.#report();
+      if (this.#wantsTasks || mustRenew || this.#held.hasNews || this.#abandoned.length > 0) yield* this.#report();
       else {
         if (!this.#hasWaiting && !this.#isWatching && !isClosing) run(this.#watch(), () => undefined, rethrow);
         yield this.#changed;
@@ -179,6 +183,7 @@ export class WorkerLoop<Taken extends TakenTask> {
 
   /** A lease that may cover tasks which the worker does not know must expire. */
   #changeLease(): void {
+    this.#abandoned = [...this.#abandoned.slice(1 - maxAbandoned), this.#lease];
     this.#lease = this.#link.randomId();
     this.#generation = this.#link.generation?.();
     this.#held.uncover();
@@ -187,6 +192,7 @@ export class WorkerLoop<Taken extends TakenTask> {
   *#report(): Routine<void> {
     const { machine, queue, beforeAsking } = this.#settings;
     const held = this.#held;
+    const abandoned = this.#abandoned;
     const { news, isWhole } = held.nextNews();
     const wereHeldBack = this.#heldBack.length > 0;
     const mayTake = isWhole && !wereHeldBack && (news.size > 0 || this.#wantsTasks);
@@ -197,6 +203,7 @@ export class WorkerLoop<Taken extends TakenTask> {
       queue,
       term,
       news: [...news.values()],
+      ...(abandoned.length > 0 && { abandoned }),
       wasBlocked: this.#clock.wasBlocked,
       wanted,
     };
@@ -215,6 +222,7 @@ export class WorkerLoop<Taken extends TakenTask> {
       return yield* this.#recover(failure, this.#halted.signal);
     }
     this.#wanted = 0;
+    if (abandoned.length > 0) this.#abandoned = this.#abandoned.filter((lease) => !abandoned.includes(lease));
     this.#hasWaiting = answer.hasWaiting;
     this.#limitedUntil = answer.isLimited ? sentAt + limitedMs : 0;
     for (const each of held.confirm(news, answer))

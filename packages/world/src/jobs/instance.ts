@@ -90,7 +90,7 @@ export class Instance extends JobCaller {
       this.process.pause(pauseMs);
       this.#awakeAt = this.#options.now() + 1.1 * pauseMs + wakingMs;
       if (pauseMs > this.#timeoutMs / 2) this.#blockedAt.surely = this.#options.now() + pauseMs;
-      if (pauseMs > this.#timeoutMs / 5) this.#blockedAt.perhaps = this.#awakeAt;
+      if (pauseMs > this.#timeoutMs / 25) this.#blockedAt.perhaps = this.#awakeAt;
       this.after(pauseMs, () => this.#misbehave());
     });
   }
