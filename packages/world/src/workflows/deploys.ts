@@ -39,6 +39,8 @@ export class Deploys {
       this.#reached("workflows-values-refused");
       return { issues: [{ message: "this version does not know the value" }] };
     };
-    return { "~standard": { validate } };
+    // A schema that does not describe itself gets a random name, which a start would put into the log.
+    const standard = { validate, jsonSchema: { input: () => ({ title: version }) } };
+    return { "~standard": standard };
   }
 }
