@@ -134,6 +134,15 @@ describe("a queue", () => {
     expect(end(lose(), "failed", { wanted: 1 }).tasks).toMatchObject([{ id: "a", attempt: 2 }]);
   });
 
+  test("wakes large jobs that are due together in several commands", () => {
+    const { add, clocks, turn, setTime, counts } = newQueue();
+    for (const id of upTo(32)) add(id, { data: "x".repeat(500_000), delayMs: 1000, maxBytes: 2 ** 30 });
+    clocks.wallMs = clocks.steadyMs = 1000;
+    expect(turn().batch.length).toBeLessThan(8_000_000);
+    setTime(1000);
+    expect(counts()).toMatchObject({ waiting: 32 });
+  });
+
   test("gives a worker only as many large jobs as fit into an answer", () => {
     const { add, work } = newQueue();
     for (const id of ["a", "b"]) add(id, { data: "x".repeat(512 * 1024) });

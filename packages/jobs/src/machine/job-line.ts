@@ -61,6 +61,7 @@ export function sizeOf({ id, data, output = "", error = "", key = "" }: Readonly
 export class JobLine extends Line<StoredJob, TakenJob> {
   /** The rank of a completed job is the time at which its id is forgotten. */
   protected readonly keepMs = 0;
+  protected readonly sizeOf = sizeOf;
   readonly #tables: QueueTables;
   readonly #context: LineContext;
 

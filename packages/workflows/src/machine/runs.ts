@@ -181,6 +181,11 @@ export class RunLine extends Line<StoredRun, TakenRun> {
     return true;
   }
 
+  /** Its history is read only when it is forgotten. */
+  protected sizeOf({ outcome, sizeBytes }: Readonly<StoredRun>): number {
+    return outcome === undefined ? 0 : outcome.length + sizeBytes;
+  }
+
   protected forget(run: StoredRun): number {
     return this.#lifecycleOf(run).forget();
   }
