@@ -5,6 +5,7 @@ import { copyOf } from "@synod/values/internal";
 import type { Clock } from "./clock.ts";
 import { callFunction, checkedInput } from "./functions.ts";
 import type { Machines, Running } from "./machines.ts";
+import type { Quota } from "./quota.ts";
 import { TableCall } from "./tables/table-call.ts";
 import type { Timers } from "./timers.ts";
 import { Transaction } from "./transaction.ts";
@@ -16,6 +17,7 @@ export class Commands {
   grantedBytes = 0;
   readonly #machines: Machines;
   readonly #clock: Clock;
+  readonly #quota: Quota;
   readonly #random: () => number;
   /** That of the command that runs. */
   #transaction: Transaction | undefined;
@@ -28,9 +30,10 @@ export class Commands {
   /** What the built-in machines add to every context. */
   readonly #added: Partial<CommandContext> = {};
 
-  constructor(machines: Machines, clock: Clock, random: () => number) {
+  constructor(machines: Machines, clock: Clock, quota: Quota, random: () => number) {
     this.#machines = machines;
     this.#clock = clock;
+    this.#quota = quota;
     this.#random = random;
     const tools: ContextTools = {
       // The type of the answer follows from the definition.
@@ -106,6 +109,7 @@ export class Commands {
       ...this.#added,
       ...(this.#machines.builtIn.has(running.code.name) && {
         machineByName: this.#machineByName,
+        areRowsFull: () => this.#quota.areRowsFull,
         tablesOf: this.#tablesOf,
       }),
     };

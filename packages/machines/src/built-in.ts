@@ -51,6 +51,8 @@ export interface FailedTimer {
 export interface BuiltInContext<Timers extends string | object = string> extends CommandContext<Timers> {
   /** For a machine whose definition the caller lacks. @throws RefusalError if this node lacks its code, too */
   readonly machineByName: (need: Need) => NamedMachine;
+  /** Whether the rows are at their limit, for a timer that would begin new work. */
+  readonly areRowsFull: () => boolean;
   /** The tables of another built-in machine, until the command returns. */
   readonly tablesOf: <Tables>(
     machine: Pick<MachineDefinition, "name" | "version"> & { readonly tables: Tables },

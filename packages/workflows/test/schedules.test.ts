@@ -36,6 +36,18 @@ describe("the schedule of a workflow", () => {
     expect(bills).toEqual(["acme 1", "acme 6"]);
   });
 
+  test("starts no run at the limit of rows, and then one for all that it has missed", async () => {
+    await using cluster = testCluster({ now: 0, quotaBytes: 10_000 });
+    const bills: string[] = [];
+    const flow = cluster.workflow("billing", billing(bills));
+    await cluster.schedule("monthly", { ...hourly, input: { tenant: "acme" } }, flow);
+    await cluster.workflow("large", () => "x".repeat(20_000), { keepMs: 2.5 * hourMs }).start();
+    await cluster.advance(2 * hourMs);
+    expect(bills).toEqual([]);
+    await cluster.advance(hourMs);
+    expect(bills).toEqual(["acme 1", "acme 3"]);
+  });
+
   test("outlives its instance, and starts one run for all that the executor has missed", async () => {
     const { start, advance, standStill } = instances();
     const first = start();

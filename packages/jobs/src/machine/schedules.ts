@@ -51,6 +51,9 @@ const pageSchedules = 250;
 export type ScheduleTables = TablesOf<typeof scheduleTables>;
 type Context = BuiltInContext<"wake">;
 
+/** A run is new work, so at the limit of rows its schedule waits. It looks for room again after this time. */
+const roomCheckMs = 60_000;
+
 /** What schedules need of the machine of workflows. */
 export interface ScheduledWorkflows {
   /** @throws RangeError if no run can have this workflow */
@@ -100,6 +103,9 @@ export function defineSchedules(workflows: ScheduledWorkflows) {
         if (schedule?.stage !== "planned" || schedule.at > context.now) return;
         const { workflow, rule, lastRun } = schedule;
         if (workflow === undefined) return void tables.schedules.update(name, { stage: "due" });
+        if (context.areRowsFull()) {
+          return void tables.schedules.update(name, { timer: context.after(roomCheckMs).wake({ name }) });
+        }
         // The run that waits stands for all missed ones.
         const isMissed = lastRun !== undefined && workflows.isUnserved(workflow, lastRun, context);
         const started = isMissed ? lastRun : startRun(schedule, workflow, context);
