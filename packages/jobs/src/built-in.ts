@@ -32,6 +32,7 @@ export const builtInQueues: BuiltInMachine<QueueFigures> = {
   }),
   newWork: new Set(["add", "configure"]),
   conversion: queueConversion,
+  dispensableTables: ["options", "leases", "isolated"],
   quotaError: QueueFull,
   figures,
   keepFailedTimer,

@@ -15,6 +15,8 @@ export interface BuiltInMachine<Figures = object> {
   /** The commands that are refused at the limit of rows. The others serve work that was accepted, which must be able to end. */
   readonly newWork: ReadonlySet<string>;
   readonly conversion?: Conversion;
+  /** Tables whose rows mean nothing without others. A restore for a protocol without machines may drop them. */
+  readonly dispensableTables?: readonly string[];
   /** What its callers get in place of `QuotaExceeded`. */
   readonly quotaError?: new (message: string) => Error;
   /** @param tables undefined until this version has begun. @param earlier the figures of the machines before it in the list */

@@ -1,5 +1,5 @@
 /** The first state of a cluster that is restored from a backup, with its defined machines. */
-import { Journal, keySpace, Machine, Rows } from "@synod/executor/internal";
+import { Catalog, Journal, keySpace, Machine, Rows, tableSummaries } from "@synod/executor/internal";
 import type { BuiltInMachine } from "@synod/machines/internal";
 import { readSnapshotStart, replicaParts, restOf, SnapshotMismatch } from "@synod/replica/internal";
 import {
@@ -12,8 +12,6 @@ import {
   type RowSource,
 } from "@synod/rows/internal";
 import { restoredParts, KeyValueMachine, storeMachine } from "@synod/store/internal";
-import { writeExact } from "@synod/values/internal";
-import { ByteWriter, crc32c } from "@synod/wire";
 import { EarlierMachines } from "./migrations/earlier-machines.ts";
 import { Journals } from "./migrations/journals/journals.ts";
 import { toRows } from "./migrations/journals/to-rows.ts";
@@ -52,7 +50,7 @@ export function withoutMachines(
 ): Iterable<Uint8Array> {
   if (machineName !== storeMachine) return parts;
   const { blocks, rest } = splitRows(parts);
-  const rows = new ReplicaRows(journalsOf(builtIn, blocks));
+  const rows = new ReplicaRows(outlineOf(builtIn, blocks));
   const { name, slot, sessions, reader } = readSnapshotStart(rest, machineName);
   const { state, store } = readState(restOf(reader), rows);
   const { machines } = state instanceof EarlierMachines ? state.convert() : state;
@@ -66,33 +64,38 @@ export function withoutMachines(
   return replicaParts({ name }, slot, sessions.capture(), store[Symbol.iterator]());
 }
 
-/** Keeps only the rows with the objects of these machines. */
-function journalsOf(builtIn: readonly BuiltInMachine[], blocks: Iterable<Uint8Array>): MemoryRows {
+/** Keeps only the rows with the objects of these machines, and those that name and count the tables. */
+function outlineOf(builtIn: readonly BuiltInMachine[], blocks: Iterable<Uint8Array>): MemoryRows {
   const prefixes = builtIn.flatMap(({ definition: { name } }) => [keySpace.head + name, keySpace.journal + name]);
+  prefixes.push(keySpace.catalog, keySpace.count);
   const store = new MemoryRows();
   const kept = new BlockWriter();
   for (const block of blocks) {
     readWrites(block, (key, row) => {
-      if (row !== undefined && prefixes.some((prefix) => key.startsWith(prefix))) kept.set(key, row.value);
+      if (!prefixes.some((prefix) => key.startsWith(prefix))) return;
+      if (row === undefined) kept.delete(key);
+      else kept.set(key, row.value);
     });
     store.commit([kept.take(store.position)]);
   }
   return store;
 }
 
-/** Whether a machine is built in, and has its first state again. */
+/** Whether a machine is built in, and has no rows, nor objects of an earlier release that would become some. */
 function holdsNothing(store: RowSource, name: string, builtIn: readonly BuiltInMachine[]): boolean {
-  const code = builtIn.find(({ definition }) => definition.name === name)?.definition;
-  if (code === undefined) return false;
+  const machine = builtIn.find(({ definition }) => definition.name === name);
+  if (machine === undefined) return false;
+  const { conversion, dispensableTables = [] } = machine;
   const rows = new Rows(() => store);
+  const catalog = new Catalog(rows, () => undefined);
   rows.begin("backup");
-  const data = new Machine(new Journal(rows, name, rows.get(keySpace.head + name)));
+  catalog.load();
+  const tables = tableSummaries(catalog, name);
+  const { version, roots } = new Machine(new Journal(rows, name, rows.get(keySpace.head + name)));
   rows.end();
-  return checksumOf(data.roots[0]) === checksumOf(code.initial());
-}
-
-function checksumOf(value: unknown): number {
-  const bytes = new ByteWriter();
-  writeExact(bytes, value);
-  return crc32c(bytes.view());
+  if (conversion === undefined || version > conversion.lastVersion)
+    return tables.every((table) => table.rows === 0 || dispensableTables.includes(table.name));
+  // Only the conversion knows the type of the state.
+  const [step] = conversion.steps({ version, state: roots[0] as never, timers: new Map() });
+  return step === undefined;
 }

@@ -2,6 +2,8 @@ import { builtInQueues, queues } from "@synod/jobs/internal";
 import { Replica } from "@synod/replica";
 import { newStore, storeMachine } from "@synod/store/internal";
 import { expect, test } from "vitest";
+import { encodeClaim, encodePart } from "../../executor/src/batches/machine-data.ts";
+import { oneExecutor } from "../../executor/test/one-executor.ts";
 import { withoutMachines } from "../src/backup.ts";
 import type { Journals } from "../src/migrations/journals/journals.ts";
 import { convertKind } from "../src/migrations/kinds.ts";
@@ -9,13 +11,13 @@ import { StoreWithMachines } from "../src/store-with-machines.ts";
 import { activate, apply, call, job } from "./earlier-log.ts";
 
 const strip = (machine: StoreWithMachines) => () =>
-  withoutMachines([...new Replica({ machine, node: 1 }).snapshot()], storeMachine, [builtInQueues([])]);
+  withoutMachines([...new Replica({ machine, node: 1 }).snapshot()], storeMachine, [builtInQueues]);
 
 test("a backup for another protocol may have an empty queue, but no job and no machine of the user", () => {
   const machine = new StoreWithMachines(newStore());
   apply(machine, (command) => command.u8(convertKind));
   const timers = { last: 3, byId: new Map() };
-  (machine.machines as Journals).adopt(queues.name, 1, [queues.initial(), timers], 0);
+  (machine.machines as Journals).adopt(queues.name, 1, [{ byName: new Map(), jobs: 0, sizeBytes: 0 }, timers], 0);
   expect(strip(machine)).not.toThrow();
   (machine.machines as Journals).adopt("lots", 1, [{}, timers], 0);
   expect(strip(machine)).toThrow("the state of lots");
@@ -25,4 +27,22 @@ test("a backup for another protocol may have an empty queue, but no job and no m
   expect(strip(earlier)).not.toThrow();
   apply(earlier, call(queues.name, "add", { ...job, queue: "mails", id: "1" }));
   expect(strip(earlier)).toThrow("the state of synod/queues");
+});
+
+test("a job in a table is not dropped either, but the options of an empty queue are", () => {
+  const machine = new StoreWithMachines(newStore());
+  const { turn, request } = oneExecutor(queues, [builtInQueues]);
+  apply(machine, (command) => command.u8(convertKind));
+  apply(machine, (command) => encodeClaim(command, 0, 1));
+  const run = (number: number, name: string, input: object) => {
+    const { batch: bytes } = turn([request(name, { queue: "mails", ...input })]);
+    apply(machine, (command) => encodePart(command, { epoch: 1, number, isLast: true, bytes }));
+    machine.rows.sync(() => undefined);
+  };
+  run(1, "configure", { attempts: 1 });
+  expect(strip(machine)).not.toThrow();
+  run(2, "add", { id: "1", data: "x" });
+  expect(strip(machine)).toThrow("the state of synod/queues");
+  run(3, "remove", { id: "1" });
+  expect(strip(machine)).not.toThrow();
 });
