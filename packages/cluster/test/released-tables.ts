@@ -1,5 +1,6 @@
 /** The code that wrote `released/format-6`. It must not change. */
 import { defineMachine, table } from "@synod/machines";
+import type { Cluster } from "../src/index.ts";
 
 interface Note {
   readonly id: number;
@@ -20,6 +21,7 @@ export const notes = defineMachine(import.meta, {
       }
     },
     remove: (state, id: number) => state.notes.delete(id),
+    removeLater: (_state, { id, delayMs }: { id: number; delayMs: number }, { after }) => after(delayMs).remove(id),
   },
   queries: {
     note: (state, id: number) => state.notes.get(id),
@@ -27,3 +29,18 @@ export const notes = defineMachine(import.meta, {
     added: ({ count }) => count,
   },
 });
+
+export const dayMs = 86_400_000;
+
+/** `pay` is the function of a step. */
+export function defineOrders(cluster: Cluster, pay: (id: string) => string) {
+  const parcels = cluster.workflow("parcel", (run) => run.waitFor("delivered"));
+  const orders = cluster.workflow("order", async (run, input: unknown) => {
+    const reserved = await run.step("reserve", () => "x".repeat(1100));
+    if (input === "sleep") await run.sleep(dayMs);
+    const delivered =
+      input === "child" ? await (await run.start(parcels, undefined, { id: "parcel" })).result() : undefined;
+    return [reserved.length, await run.step("pay", () => pay(run.id), { attempts: 1 }), delivered];
+  });
+  return { orders, parcels };
+}

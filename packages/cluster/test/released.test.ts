@@ -14,7 +14,7 @@ import { editedSeats } from "./edited-seats.ts";
 import { newFolder } from "./folders.ts";
 import { patient } from "./load.ts";
 import { seats, SoldOut } from "./released-machines.ts";
-import { notes } from "./released-tables.ts";
+import { dayMs, defineOrders, notes } from "./released-tables.ts";
 import { importers, seatsWithReport } from "./reported-imports.ts";
 
 const released = join(import.meta.dirname, "released");
@@ -207,7 +207,10 @@ test("a jsonMachine opens whole, and agrees with the checksum in its log", async
   expect(notices).toEqual([]);
 });
 
-/** One node: 30 notes of 2,000 characters, a snapshot, 20 short ones, note 1 removed, a commit of the rows, 5 more, and kill -9. */
+/**
+ * One node in the year 3000: 30 notes of 2,000 characters, puts until a snapshot, 20 short ones, note 1 removed, jobs, runs, two schedules and a
+ * timer, a commit of the rows, 5 more notes, and kill -9.
+ */
 test("format 6 opens whole with its file of rows", async () => {
   const data = newFolder();
   cpSync(join(released, "format-6"), data, { recursive: true });
@@ -219,5 +222,24 @@ test("format 6 opens whole with its file of rows", async () => {
   expect(await Promise.all(counts)).toEqual([29, 20, 5]);
   expect(await client.note(2)).toEqual({ id: 2, folder: "snapshot", text: "2".padEnd(2000, ".") });
   expect(await client.added()).toBe(55);
+  const machines = await cluster.inspect().machines();
+  expect(machines.find(({ name }) => name === "notes")).toMatchObject({ timers: 1 });
+  const { summaries } = await cluster.clientOf(schedules).summaries("");
+  expect(summaries.map(({ name, workflow }) => `${name} ${workflow}`)).toEqual(["billing order", "report undefined"]);
+
+  const mails = cluster.queue<string>("mails");
+  expect(await mails.counts()).toEqual({ waiting: 2, delayed: 1, active: 0, dead: 1 });
+  expect(await mails.add("again", { id: "completed" })).toMatchObject({ isDuplicate: true });
+  const done: string[] = [];
+  await using _worker = mails.work(({ data: mail }) => done.push(mail));
+  await expect.poll(() => done).toEqual(["first", "second"]);
+
+  const { orders, parcels } = defineOrders(cluster, () => "now");
+  expect(await orders.result("completed")).toEqual([1100, "then", undefined]);
+  const [{ startedAt = 0, until = 0 } = {}] = (await orders.get("sleep"))?.waitsFor ?? [];
+  expect(until - startedAt).toBe(dayMs);
+  expect([await orders.retry("failed"), await parcels.signal("parcel", "delivered", "home")]).toEqual([true, true]);
+  expect(await orders.result("failed")).toEqual([1100, "now", undefined]);
+  expect(await orders.result("child")).toEqual([1100, "now", "home"]);
   expect(notices).toEqual([]);
 });

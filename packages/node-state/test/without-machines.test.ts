@@ -1,7 +1,10 @@
 import { builtInQueues, queues } from "@synod/jobs/internal";
 import { Replica } from "@synod/replica";
+import { rowParts } from "@synod/rows/internal";
 import { newStore, storeMachine } from "@synod/store/internal";
+import { ByteReader } from "@synod/wire";
 import { expect, test } from "vitest";
+import { readItems } from "../../executor/src/batches/items.ts";
 import { encodeClaim, encodePart } from "../../executor/src/batches/machine-data.ts";
 import { oneExecutor } from "../../executor/test/one-executor.ts";
 import { withoutMachines } from "../src/backup.ts";
@@ -10,8 +13,10 @@ import { convertKind } from "../src/migrations/kinds.ts";
 import { StoreWithMachines } from "../src/store-with-machines.ts";
 import { activate, apply, call, job } from "./earlier-log.ts";
 
-const strip = (machine: StoreWithMachines) => () =>
-  withoutMachines([...new Replica({ machine, node: 1 }).snapshot()], storeMachine, [builtInQueues]);
+const strip =
+  (machine: StoreWithMachines, rows: Iterable<Uint8Array> = []) =>
+  () =>
+    withoutMachines([...rows, ...new Replica({ machine, node: 1 }).snapshot()], storeMachine, [builtInQueues]);
 
 test("a backup for another protocol may have an empty queue, but no job and no machine of the user", () => {
   const machine = new StoreWithMachines(newStore());
@@ -34,15 +39,14 @@ test("a job in a table is not dropped either, but the options of an empty queue 
   const { turn, request } = oneExecutor(queues, [builtInQueues]);
   apply(machine, (command) => command.u8(convertKind));
   apply(machine, (command) => encodeClaim(command, 0, 1));
-  const run = (number: number, name: string, input: object) => {
+  const blocks: Uint8Array[] = [];
+  const stripAfter = (name: string, input: object) => {
     const { batch: bytes } = turn([request(name, { queue: "mails", ...input })]);
-    apply(machine, (command) => encodePart(command, { epoch: 1, number, isLast: true, bytes }));
-    machine.rows.sync(() => undefined);
+    for (const { kind, body } of readItems(new ByteReader(bytes))) if (kind === "rows") blocks.push(body);
+    apply(machine, (command) => encodePart(command, { epoch: 1, number: blocks.length, isLast: true, bytes }));
+    return strip(machine, rowParts(machine.rows.position, blocks));
   };
-  run(1, "configure", { attempts: 1 });
-  expect(strip(machine)).not.toThrow();
-  run(2, "add", { id: "1", data: "x" });
-  expect(strip(machine)).toThrow("the state of synod/queues");
-  run(3, "remove", { id: "1" });
-  expect(strip(machine)).not.toThrow();
+  expect(stripAfter("configure", { attempts: 1 })).not.toThrow();
+  expect(stripAfter("add", { id: "1", data: "x" })).toThrow("the state of synod/queues");
+  expect(stripAfter("remove", { id: "1" })).not.toThrow();
 });
