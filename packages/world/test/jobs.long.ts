@@ -65,8 +65,10 @@ test.each([
   {
     mistake: "a job does not stay with its worker after the lease has expired",
     machines: queuesWith({
-      work: (state, report, context) =>
-        work(state, { ...report, news: report.news.filter(([, , outcome]) => outcome !== "kept") }, context),
+      work(state, report, context) {
+        if (state.leases.get(report.lease) !== undefined) return work(state, report, context);
+        return { ...work(state, { ...report, news: [] }, context), gone: report.news.map(([, hold]) => hold) };
+      },
     }),
     found: /starts again on its instance/,
   },
