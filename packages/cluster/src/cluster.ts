@@ -244,7 +244,7 @@ export class Cluster implements AsyncDisposable {
    */
   schedule<Input = never>(
     name: string,
-    options: ScheduleOptions & NoInfer<ScheduleInput<Input>>,
+    options: ScheduleOptions & ScheduleInput<NoInfer<Input>>,
     handler: ScheduleHandler<Input>,
   ): Promise<Schedule> {
     return this.#jobs.schedule(name, options, handler);

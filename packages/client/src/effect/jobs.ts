@@ -78,7 +78,7 @@ export function queueOf<Data, Input = Data>(
 export function scheduleOf<Needs = never, Input = never>(
   cluster: Pick<JobClients, "schedule">,
   name: string,
-  options: ScheduleOptions & NoInfer<ScheduleInput<Input>>,
+  options: ScheduleOptions & ScheduleInput<NoInfer<Input>>,
   handler:
     | ((run: ScheduledRun) => Effect.Effect<unknown, unknown, Needs>)
     | { readonly name: string; readonly start: (input: Input) => unknown },

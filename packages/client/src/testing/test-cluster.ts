@@ -112,7 +112,7 @@ export class TestCluster implements AsyncDisposable {
 
   schedule<Input = never>(
     name: string,
-    options: ScheduleOptions & NoInfer<ScheduleInput<Input>>,
+    options: ScheduleOptions & ScheduleInput<NoInfer<Input>>,
     handler: ScheduleHandler<Input>,
   ): Promise<Schedule> {
     return this.#jobs.schedule(name, options, handler);
