@@ -85,7 +85,8 @@ test.each([
   {
     mistake: "runs are left out",
     machines: schedulesWith({
-      start: (state, run, context) => start(state, run, { ...context, now: context.now + 700 }),
+      start: (state, run, context) =>
+        start(state, run, { ...context, now: context.now + 700, after: (delayMs) => context.after(delayMs + 700) }),
     }),
     found: /has not started/,
   },
