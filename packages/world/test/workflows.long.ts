@@ -108,7 +108,9 @@ test.each([
     mistake: "a report needs neither the hold nor the latest revision",
     machines: workflowsWith({
       advance(all, report, context) {
-        const { revision, hold } = all.runs.get([report.workflow, report.id]);
+        const name = [report.workflow, report.id];
+        const run = all.runs.get(name);
+        const { revision, hold } = run.hold === 0 && !run.outcome ? all.runs.update(name, { hold: report.hold }) : run;
         return advance(all, { ...report, revision, hold }, context);
       },
     }),

@@ -27,7 +27,7 @@ type Wait = Promise<Stamped<Signal>>;
 
 export const carelessLabel = "careless";
 export const refundLabelOf = (id: string): string => `${id}/refund`;
-const guardedPlace = 4;
+const guardedPlace = 5;
 const timeoutMs = 300;
 // A run needs only the name of its child's workflow.
 const itself = { name: workflowName } as Workflow<Input, Trail>;
