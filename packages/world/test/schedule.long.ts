@@ -11,7 +11,11 @@ test("every usual kind of fault occurs within 150 seeds", () => {
 });
 
 test.each(usualFaults)("%s occurs when requested", (name) => {
+  let runs = 0;
   // More clients would take longer, and change nothing about the faults.
-  const options = { nodes: 3, clients: 1, separateNodes: false, faults: [name] };
-  expect([1, 2, 3].some((seed) => (simulate({ ...options, seed }).faults[name] ?? 0) > 0)).toBe(true);
+  for (let seed = 1; seed <= 10 && runs < 3; seed++) {
+    if ((simulate({ seed, nodes: 3, clients: 1, separateNodes: false, faults: [name] }).faults[name] ?? 0) > 0)
+      runs += 1;
+  }
+  expect(runs).toBe(3);
 });

@@ -39,7 +39,7 @@ export class Load {
   }
 
   /** Continues a paused load, and waits until each client has made this many further writes. */
-  async advance(writes = 8): Promise<void> {
+  async advance(writes = 20): Promise<void> {
     const goals = clients.map((client) => [client, this.acknowledged[client].length + writes] as const);
     if (this.#writing === undefined) {
       const native = this.cluster.client();
@@ -81,12 +81,12 @@ export class Load {
   async #write(client: Client, put: (key: string) => Promise<unknown>): Promise<void> {
     const times = this.acknowledged[client];
     while (this.#writing !== undefined) {
-      const dueMs = performance.now() + 80;
+      const dueMs = performance.now() + 40;
       await put(`load/${client}/${times.length}`).then(
         () => times.push(Date.now()),
         (failure: unknown) => this.failures.push(failure),
       );
-      await vi.waitUntil(() => performance.now() >= dueMs, { ...patiently, interval: 40 });
+      await vi.waitUntil(() => performance.now() >= dueMs, { ...patiently, interval: 20 });
     }
   }
 }
