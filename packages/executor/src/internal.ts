@@ -17,7 +17,7 @@ export {
   writeSummary,
 } from "./batches/items.ts";
 export type { Item, ItemKind, Summary } from "./batches/items.ts";
-export { batchKind, MachineData } from "./batches/machine-data.ts";
+export { batchKind, encodeClaim, encodePart, MachineData } from "./batches/machine-data.ts";
 export { faultOfNames, isDefinitions } from "./machine-list.ts";
 export { Journal } from "./journal.ts";
 export { Rows } from "./rows.ts";

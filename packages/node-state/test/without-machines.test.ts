@@ -1,11 +1,10 @@
+import { encodeClaim, encodePart, readItems } from "@synod/executor/internal";
 import { builtInQueues, queues } from "@synod/jobs/internal";
 import { Replica } from "@synod/replica";
 import { rowParts } from "@synod/rows/internal";
 import { newStore, storeMachine } from "@synod/store/internal";
 import { ByteReader } from "@synod/wire";
 import { expect, test } from "vitest";
-import { readItems } from "../../executor/src/batches/items.ts";
-import { encodeClaim, encodePart } from "../../executor/src/batches/machine-data.ts";
 import { oneExecutor } from "../../executor/test/one-executor.ts";
 import { withoutMachines } from "../src/backup.ts";
 import type { Journals } from "../src/migrations/journals/journals.ts";
