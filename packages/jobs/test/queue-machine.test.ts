@@ -134,13 +134,23 @@ describe("a queue", () => {
     expect(end(lose(), "failed", { wanted: 1 }).tasks).toMatchObject([{ id: "a", attempt: 2 }]);
   });
 
-  test("wakes large jobs that are due together in several commands", () => {
-    const { add, clocks, turn, setTime, counts } = newQueue();
-    for (const id of upTo(32)) add(id, { data: "x".repeat(500_000), delayMs: 1000, maxBytes: 2 ** 30 });
-    clocks.wallMs = clocks.steadyMs = 1000;
-    expect(turn().batch.length).toBeLessThan(8_000_000);
-    setTime(1000);
-    expect(counts()).toMatchObject({ waiting: 32 });
+  test("does not write the data of a large job again when it wakes, or when its lease expires", () => {
+    const { add, clocks, turn, work, end, command, query } = newQueue();
+    const data = "x".repeat(100_000);
+    const bytesAt = (nowMs: number): number => {
+      clocks.wallMs = clocks.steadyMs = nowMs;
+      return turn().batch.length;
+    };
+    add("a", { data, delayMs: 1000 });
+    expect(bytesAt(1000)).toBeLessThan(2000);
+    const lost = work({ wanted: 1, timeoutMs: 4 });
+    for (let nowMs = 1001; nowMs <= 1004; nowMs++) expect(bytesAt(nowMs)).toBeLessThan(2000);
+    expect(query("job", { queue, id: "a" })).toMatchObject({ stage: "waiting", data });
+    command("storeOutput", { queue, id: "a", hold: lost.tasks[0]?.hold, output: "checked" });
+    const taken = work({ wanted: 1 });
+    expect(taken.tasks).toMatchObject([{ data, output: "checked" }]);
+    end(taken, "completed");
+    expect(query("all")).not.toContainEqual(expect.objectContaining({ id: "a" }));
   });
 
   test("gives a worker only as many large jobs as fit into an answer", () => {

@@ -1,10 +1,11 @@
 /** What executors must know about the machine of workflows, and the list of all built-in machines. */
 import { boundedFigures, builtInQueues, builtInSchedules } from "@synod/jobs/internal";
 import type { QueueFigures, ScheduledWorkflows, ScheduleFigures } from "@synod/jobs/internal";
-import { requireText, type BuiltInMachine } from "@synod/machines/internal";
+import type { BuiltInMachine } from "@synod/machines/internal";
 import { workflowConversion } from "./migrations/workflows.ts";
-import { encodeSignal, encodeValue, workflowLimits } from "./machine/limits.ts";
+import { encodeSignal, encodeValue } from "./machine/limits.ts";
 import { workflowSummaryOf, type WorkflowSummary } from "./machine/reads.ts";
+import { newWorkflow, storedWorkflow } from "./machine/runs.ts";
 import type { WorkflowTables } from "./machine/tables.ts";
 import { workflows } from "./machine/workflows.ts";
 
@@ -33,7 +34,10 @@ const builtInWorkflows: BuiltInMachine<BuiltInFigures> = {
 };
 
 const scheduled: ScheduledWorkflows = {
-  require: (workflow) => requireText("workflow", workflow, workflowLimits.nameLength),
+  require(workflow, { tablesOf }) {
+    const tables = tablesOf(workflows);
+    if (storedWorkflow(tables, workflow) === undefined) tables.workflows.insert(newWorkflow(workflow));
+  },
   isUnserved(workflow, id, { tablesOf }) {
     const { runs, lines } = tablesOf(workflows);
     const run = runs.get([workflow, id]);

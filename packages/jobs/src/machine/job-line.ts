@@ -4,13 +4,10 @@ import { Leases, leaseTables } from "../tasks/leases.ts";
 import { Line, lines, type LineContext } from "../tasks/line.ts";
 import { backoffAfter, byStage, taskColumns, type Task } from "../tasks/task.ts";
 import type { TakenTask } from "../tasks/work.ts";
+import { contentBytes, contentOf, contents, storeContent, type JobContent, type WithContent } from "./job-content.ts";
 import { defaultJobSettings, type JobSettings } from "./new-job.ts";
 
-export interface StoredJob extends Task {
-  /** Only workers decode it. It is a string, because a command would get a copy of bytes. */
-  data: string;
-  /** What a schema has made of the data, or `sameAsData`. Missing until a schema has checked them. */
-  output?: string | undefined;
+export interface StoredJob extends Task, WithContent {
   /** Each is missing if it is the default, and `keepIdMs` if it is 0. */
   attempts?: number;
   backoffMs?: number;
@@ -43,7 +40,9 @@ export const queueTables = builtInTables({
     "key",
     "turn",
     "dueAt",
+    "apartBytes",
   ]),
+  contents,
   lines,
   turns: table<Turn>()({ key: ["queue", "key", "turn"] }),
   options: table<Partial<JobSettings> & { readonly queue: string }>()({ key: "queue" }),
@@ -54,14 +53,14 @@ export type QueueTables = TablesOf<typeof queueTables>;
 
 export interface TakenJob extends TakenTask, Readonly<Pick<StoredJob, "data" | "output" | "attempt">> {}
 
-export function sizeOf({ id, data, output = "", error = "", key = "" }: Readonly<StoredJob>): number {
-  return id.length + data.length + output.length + error.length + key.length;
+export function sizeOf(job: Readonly<StoredJob>): number {
+  const { id, error = "", key = "" } = job;
+  return id.length + contentBytes(job) + error.length + key.length;
 }
 
 export class JobLine extends Line<StoredJob, TakenJob> {
   /** The rank of a completed job is the time at which its id is forgotten. */
   protected readonly keepMs = 0;
-  protected readonly sizeOf = sizeOf;
   readonly #tables: QueueTables;
   readonly #context: LineContext;
 
@@ -87,6 +86,7 @@ export class JobLine extends Line<StoredJob, TakenJob> {
 
   override add(job: StoredJob): void {
     super.add(job);
+    storeContent(this.#tables, job, job);
     this.row.sizeBytes += sizeOf(job);
   }
 
@@ -102,12 +102,23 @@ export class JobLine extends Line<StoredJob, TakenJob> {
     this.#tables.turns.insert({ queue, key, turn: job.turn, id });
   }
 
-  handOut({ id, data, output, attempt, hold }: StoredJob): { readonly taken: TakenJob; readonly sizeBytes: number } {
+  handOut(job: StoredJob): { readonly taken: TakenJob; readonly sizeBytes: number } {
+    const { id, attempt, hold } = job;
+    const { data, output } = this.contentOf(job);
     const taken = output === undefined ? { id, data, attempt, hold } : { id, data, attempt, hold, output };
-    return { taken, sizeBytes: id.length + data.length + (output?.length ?? 0) };
+    return { taken, sizeBytes: sizeOf(job) };
   }
 
-  update(job: StoredJob, fields: Partial<Pick<StoredJob, "data" | "output" | "error" | "key">>): void {
+  contentOf(job: StoredJob): Readonly<JobContent> {
+    return contentOf(this.#tables, job);
+  }
+
+  setContent(job: StoredJob, content: JobContent): void {
+    this.row.sizeBytes += contentBytes(content) - contentBytes(job);
+    storeContent(this.#tables, job, content);
+  }
+
+  update(job: StoredJob, fields: Partial<Pick<StoredJob, "error" | "key">>): void {
     this.row.sizeBytes -= sizeOf(job);
     Object.assign(job, fields);
     this.row.sizeBytes += sizeOf(job);
@@ -119,7 +130,8 @@ export class JobLine extends Line<StoredJob, TakenJob> {
     this.clear(job);
     this.move(job, "completed", this.#context.now + keepIdMs);
     this.#passTurn(job);
-    this.update(job, { data: "", output: undefined, error: undefined, key: undefined });
+    this.setContent(job, { data: "" });
+    this.update(job, { error: undefined, key: undefined });
   }
 
   fail(job: StoredJob, error: string, isFinal = false): void {
@@ -142,6 +154,7 @@ export class JobLine extends Line<StoredJob, TakenJob> {
   override remove(job: StoredJob): void {
     super.remove(job);
     this.row.sizeBytes -= sizeOf(job);
+    storeContent(this.#tables, job, { data: "" });
     if (job.stage !== "dead") this.#passTurn(job);
   }
 
@@ -153,7 +166,7 @@ export class JobLine extends Line<StoredJob, TakenJob> {
 
   protected forget(job: StoredJob): number {
     this.remove(job);
-    return 1;
+    return 0;
   }
 
   #passTurn({ queue, key, turn = 0 }: StoredJob): void {

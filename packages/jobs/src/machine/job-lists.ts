@@ -3,6 +3,7 @@ import { pageByName, type NamePage } from "@synod/machines/internal";
 import { jobLimits } from "../limits.ts";
 import { newLine, type LineRow } from "../tasks/line.ts";
 import type { Stage, TaskTable } from "../tasks/task.ts";
+import { contentOf } from "./job-content.ts";
 import { sizeOf, type QueueTables, type StoredJob } from "./job-line.ts";
 
 /** The rank and place of a job in its stage. */
@@ -37,7 +38,9 @@ export interface QueueSummary extends Counts {
   readonly oldestWaitingMs: number | undefined;
 }
 
-export function listed({ id, data, stage, rank, place, attempt, error = "", key }: Readonly<StoredJob>): ListedJob {
+export function listed(tables: QueueTables, job: Readonly<StoredJob>): ListedJob {
+  const { id, stage, rank, place, attempt, error = "", key } = job;
+  const { data } = contentOf(tables, job);
   return { id, data, stage, position: [rank, place], attempt, error, key };
 }
 
@@ -73,7 +76,7 @@ export function page(tables: QueueTables, { queue, stage, from }: JobPageRequest
   for (const job of tables.jobs.byStage.rows([queue, stage], { from })) {
     if (jobs.length >= jobLimits.pageJobs || sizeBytes >= jobLimits.pageBytes)
       return { jobs, total, next: [job.rank, job.place] };
-    jobs.push(listed(job));
+    jobs.push(listed(tables, job));
     sizeBytes += sizeOf(job);
   }
   return { jobs, total, next: undefined };

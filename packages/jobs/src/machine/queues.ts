@@ -56,9 +56,9 @@ export const queues = defineBuiltIn(import.meta, {
     counts: ({ lines }, name: string) => countsOf(lines.get(name) ?? newLine(name)),
     summaries,
     hasWaiting: ({ lines }, name: string) => (lines.get(name)?.waiting ?? 0) > 0,
-    job({ jobs }, { queue, id }: JobName) {
-      const job = jobs.get([queue, id]);
-      return job && listed(job);
+    job(tables, { queue, id }: JobName) {
+      const job = tables.jobs.get([queue, id]);
+      return job && listed(tables, job);
     },
     page,
   },
@@ -126,7 +126,9 @@ function storeOutput(tables: QueueTables, input: StoredOutput, context: LineCont
   const { queue, id, hold, output } = input;
   requireOutput(output);
   if (tables.jobs.get([queue, id])?.hold !== hold) return false;
-  return change(tables, input, context, ["active", "waiting"], (line, job) => line.update(job, { output }));
+  return change(tables, input, context, ["active", "waiting"], (line, job) =>
+    line.setContent(job, { data: line.contentOf(job).data, output }),
+  );
 }
 
 function requireOutput(output: string): void {
@@ -152,7 +154,7 @@ function deadLetterTimer(
 }
 
 function setTimerAgain(line: JobLine, job: StoredJob, context: LineContext): void {
-  const { command, input } = Object(decodeData(job.data));
+  const { command, input } = Object(decodeData(line.contentOf(job).data));
   const machine = job.queue.slice(timerQueueOf("").length);
   context.machineByName({ machine, version: 0 }).setTimer(command, input);
   line.remove(job);

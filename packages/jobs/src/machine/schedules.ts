@@ -56,7 +56,7 @@ const roomCheckMs = 60_000;
 
 /** What schedules need of the machine of workflows. */
 export interface ScheduledWorkflows {
-  /** @throws RangeError if no run can have this workflow */
+  /** Adds the workflow if it is new, so that no start can fail later. @throws RangeError */
   readonly require: (workflow: string, context: Context) => void;
   /** Whether this run still waits for its first instance, because none works on its workflow. */
   readonly isUnserved: (workflow: string, id: string, context: Context) => boolean;

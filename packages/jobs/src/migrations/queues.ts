@@ -1,5 +1,6 @@
 /** The queues of versions 1 to 5, which were objects. Their leases end, and their timers become the ranks of jobs. */
 import type { Conversion, ConversionContext, EarlierData } from "@synod/machines/internal";
+import { storeContent } from "../machine/job-content.ts";
 import { sizeOf, type QueueTables, type StoredJob } from "../machine/job-line.ts";
 import { defaultJobSettings } from "../machine/new-job.ts";
 import type { Suspicion } from "../tasks/suspicion.ts";
@@ -86,6 +87,7 @@ function write(
     job.dueAt = turn.dueMs;
     if (job.stage !== "dead") tables.turns.insert({ queue, key: turn.key, turn: job.turn, id });
   }
+  storeContent(tables, job, job);
   tables.jobs.insert(job);
   countInLine(tables.lines, job, sizeOf(job), Math.max(job.place, job.turn ?? 0));
 }

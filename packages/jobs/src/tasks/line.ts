@@ -45,8 +45,8 @@ export interface LineParts<Row extends Task> {
 /** An alarm changes about this many rows, and leaves the rest to the next one. */
 const alarmRows = 500;
 const reservedMs = 1000;
-/** A large task counts as one more row for each of these. */
-const rowBytes = 8192;
+/** A large task that is forgotten counts as one more row for each of these. */
+const rowBytes = 2048;
 
 export function newLine(name: string): LineRow {
   const counts = { blocked: 0, delayed: 0, waiting: 0, active: 0, dead: 0, completed: 0 };
@@ -79,13 +79,11 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
 
   /** How long a completed task stays after its rank. */
   protected abstract get keepMs(): number;
-  /** The size of the values that a change of the task reads or writes. */
-  protected abstract sizeOf(task: Readonly<Row>): number;
   /** Called when the task is active. */
   abstract handOut(task: Row): { readonly taken: Taken; readonly sizeBytes: number };
   /** The task has killed its instance. Returns false if it has attempts left, and otherwise ends it. */
   protected abstract endIfSpent(task: Row): boolean;
-  /** Removes a completed task, and returns the number of its rows. */
+  /** Removes a completed task, and returns the size of the values that went with it. */
   protected abstract forget(task: Row): number;
 
   /** The task as it is now, for reading. */
@@ -206,9 +204,8 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
           this.#dueAt = Math.min(this.#dueAt, task.rank + keepMs);
           break;
         }
-        left -= Math.floor(this.sizeOf(task) / rowBytes);
         if (stage === "delayed") this.wake(this.#opened(task));
-        else left -= this.forget(this.#opened(task)) - 1;
+        else left -= Math.floor(this.forget(this.#opened(task)) / rowBytes);
       }
     }
   }

@@ -24,6 +24,8 @@ export interface RunHost {
 type WorkflowLine = Line<StoredRun> & { readonly workflow: StoredWorkflow };
 
 const maxAlerts = 32;
+/** Deleting a row takes about as long as reading this much. */
+const rowBytes = 2048;
 /** The first pause before a run is tried again. It doubles each time. */
 const resumeMs = 5000;
 
@@ -125,7 +127,7 @@ export class RunLifecycle {
     }
   }
 
-  /** Returns about the number of rows that it has deleted. */
+  /** Returns about the size of what it has deleted. */
   forget(): number {
     const { run, tables } = this;
     const { token, steps = 0, signals = 0, children = 0 } = run;
@@ -136,10 +138,10 @@ export class RunLifecycle {
       for (const { name, order } of tables.signals.rows([token])) tables.signals.delete([token, name, order]);
     if (children > 0)
       for (const { relative } of tables.children.rows([token])) tables.children.delete([token, relative]);
-    const pages = replaceHistory(tables, run, []);
+    const pagedBytes = replaceHistory(tables, run, []);
     this.line.workflow[run.state] -= 1;
     this.line.remove(run);
-    return 1 + steps + signals + children + pages;
+    return (run.outcome?.length ?? 0) + pagedBytes + rowBytes * (steps + signals + children);
   }
 
   forgetFailedSteps(): void {

@@ -22,6 +22,15 @@ export function newWorkflow(name: string): StoredWorkflow {
   return { name, ...counts, started: 0, keepMs: defaultKeepMs, lastCode: "" };
 }
 
+/** Undefined for a new one. @throws RangeError if it cannot be added */
+export function storedWorkflow({ workflows }: WorkflowTables, name: string): Readonly<StoredWorkflow> | undefined {
+  requireText("workflow", name, workflowLimits.nameLength);
+  const stored = workflows.get(name);
+  if (stored === undefined && workflows.count() >= workflowLimits.workflows)
+    throw new RangeError(`a cluster may have ${workflowLimits.workflows} workflows; put what varies into the input`);
+  return stored;
+}
+
 /** @throws TypeError, RangeError */
 export function requireChecked({ schema, output }: Checked): Checked {
   requireText("schema", schema);
@@ -57,12 +66,7 @@ export class Runs implements RunHost {
   lineOf(name: string): RunLine {
     const known = this.#lines.get(name);
     if (known !== undefined) return known;
-    const { workflows } = this.tables;
-    requireText("workflow", name, workflowLimits.nameLength);
-    const stored = workflows.get(name);
-    if (stored === undefined && workflows.count() >= workflowLimits.workflows)
-      throw new RangeError(`a cluster may have ${workflowLimits.workflows} workflows; put what varies into the input`);
-    const line = new RunLine(this, name, stored);
+    const line = new RunLine(this, name, storedWorkflow(this.tables, name));
     this.#lines.set(name, line);
     return line;
   }
@@ -179,11 +183,6 @@ export class RunLine extends Line<StoredRun, TakenRun> {
       failureOf(new Error(`the run ${run.id} has lost its instance again and again; ${advice}`)),
     );
     return true;
-  }
-
-  /** Its history is read only when it is forgotten. */
-  protected sizeOf({ outcome, sizeBytes }: Readonly<StoredRun>): number {
-    return outcome === undefined ? 0 : outcome.length + sizeBytes;
   }
 
   protected forget(run: StoredRun): number {

@@ -55,11 +55,14 @@ export function changeEntry(
   return false;
 }
 
-/** Returns the number of pages that it has deleted. */
+/** Returns the size of the pages that it has deleted. */
 export function replaceHistory(tables: WorkflowTables, run: StoredRun, entries: readonly HistoryEntry[]): number {
   let deleted = 0;
   if (run.paged !== undefined) {
-    for (const { token, end } of tables.pages.rows([run.token])) deleted += Number(tables.pages.delete([token, end]));
+    for (const { token, end, text } of tables.pages.rows([run.token])) {
+      tables.pages.delete([token, end]);
+      deleted += text.length;
+    }
     run.paged = undefined;
   }
   run.tail = "";
