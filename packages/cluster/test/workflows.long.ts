@@ -77,7 +77,9 @@ test("the largest jobs, values and histories of random bytes survive a restart",
   const bytesOf = (kibibytes: number): Uint8Array => new Uint8Array(randomBytes(kibibytes * 1024 - 8));
   const hashOf = (...values: Uint8Array[]): string => hash("sha256", Buffer.concat(values));
   const reversed = z.instanceof(Uint8Array).transform((bytes) => bytes.toReversed());
-  const [job, input, signal] = [bytesOf(512), bytesOf(256), bytesOf(256)];
+  const job = bytesOf(512);
+  const input = bytesOf(256);
+  const signal = bytesOf(256);
   const parts = Array.from({ length: 62 }, () => bytesOf(256));
   const part = vi.fn((index: number) => parts[index]);
   const schemas = { input: reversed, signals: { go: reversed } };

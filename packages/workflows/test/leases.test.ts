@@ -80,7 +80,8 @@ describe("a living instance keeps its steps", () => {
   test("while the executor stands still for longer than a lease", async () => {
     const { start, advance, standStill } = instances();
     const done = Promise.withResolvers<string>();
-    const [charge, onError] = [vi.fn(() => done.promise), vi.fn()];
+    const charge = vi.fn(() => done.promise);
+    const onError = vi.fn();
     const [flow] = [1, 2].map(() => start().workflow("flow", (run) => run.step("charge", charge), { onError }));
     const { result } = await flow.start();
     await advance(1000);
@@ -162,7 +163,8 @@ test.each(["job", "run"])("a %s that kills its process is not charged to other q
     if (name === "mails" || killer === "run") await client.workflow(name).start(undefined, { id: "a" });
   }
   const countsOf = async (name: string) => {
-    const [jobs, runs] = [await client.queue(name).counts(), await client.workflow(name).counts()];
+    const jobs = await client.queue(name).counts();
+    const runs = await client.workflow(name).counts();
     return { open: jobs.waiting + jobs.delayed + jobs.active + runs.running, failed: jobs.dead + runs.failed };
   };
   for (let lives = 0; lives < 60 && (await countsOf("killers")).open + (await countsOf("mails")).open > 0; lives++) {
