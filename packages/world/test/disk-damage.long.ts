@@ -55,9 +55,9 @@ describe("runs", () => {
 
 describe("the checkers find", () => {
   test("a disk that reports a sync without making it, within few seeds", () => {
-    const found = Array.from({ length: 6 }, (_, index) => simulate({ seed: index + 1, faults: ["lying-disk"] }));
+    const found = Array.from({ length: 20 }, (_, index) => simulate({ seed: index + 1, faults: ["lying-disk"] }));
     const caught = found.filter(({ violation }) => violation !== undefined);
-    expect(caught.length).toBeGreaterThan(3);
+    expect(caught.length).toBeGreaterThan(10);
     for (const { violation, faults } of caught) {
       expect(violation?.checker).toMatch(/^(durability|damage)$/);
       expect(faults["lying-disk"]).toBeGreaterThan(0);
