@@ -14,7 +14,9 @@ describe("the commands of a run", () => {
   async function commandsOf(perform: (run: Run) => unknown): Promise<string[]> {
     const { start, advance, traffic } = instances();
     const flow = start().workflow("flow", perform);
-    await advance(0);
+    // The first run shows the instance with which step runs begin.
+    await flow.start();
+    await advance(10_000);
     traffic.commands.length = 0;
     const { id } = await flow.start();
     await advance(10_000);
@@ -24,7 +26,7 @@ describe("the commands of a run", () => {
 
   test("are four for three steps", async () => {
     const commands = await commandsOf(async (run) => {
-      for (const name of ["charge", "ship", "mail"]) await run.step(name, () => name);
+      for (const name of ["charge", "ship", "mail"]) await run.step(name, aWhile);
     });
     expect(commands).toEqual(["startRun", "advance", "advance", "advance"]);
   });
@@ -37,6 +39,36 @@ describe("the commands of a run", () => {
       }
     });
     expect(commands).toEqual(["startRun", "advance", "work", "advance", "advance", "advance"]);
+  });
+});
+
+describe("a first step that its start has stored", () => {
+  test("tells later code that the run has passed a change, although its instance died at once", async () => {
+    const { start, advance } = instances();
+    const first = start();
+    const charge = (order: string): unknown => order === "second" && (first.kill(), forever());
+    const old = first.workflow("flow", (run, order: string) => run.step("charge", () => charge(order)), quiet);
+    await old.start("first");
+    await advance(1000);
+    await old.start("second", { id: "a" });
+    await advance(0);
+    const flow = start().workflow("flow", async (run) => {
+      const price = (await run.changed("price")) ? 120 : 100;
+      return run.step("charge", () => price);
+    });
+    await advance(10_000);
+    expect(await flow.result("a")).toBe(100);
+  });
+
+  test("is dropped if the run begins in another way", async () => {
+    const { start, advance } = instances();
+    const flow = start().workflow("flow", (run, name: string) => run.step(name, () => name));
+    for (const name of ["card", "card", "invoice", "card"]) {
+      await advance(0);
+      const { id, result } = await flow.start(name);
+      expect(await result()).toBe(name);
+      expect(await flow.get(id)).toMatchObject({ steps: [{ name }], waitsFor: [] });
+    }
   });
 });
 

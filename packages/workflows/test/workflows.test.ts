@@ -456,7 +456,10 @@ describe("an instance that dies", () => {
       .clientOf(workflows)
       .work({ ...worker, term: 0, news: [], wasBlocked: false, wanted: 1 });
     return async (revision: number) => {
-      const events = [{ type: "settle", key: `step ${revision} next`, outcome: { value: "" } }] as const;
+      const events = [
+        { type: "step", key: `step ${revision} next` },
+        { type: "settle", key: `step ${revision} next`, outcome: { value: "" } },
+      ] as const;
       const report = { workflow: "flow", id: "a", hold: tasks[0]?.hold ?? 0, revision, events };
       return (await cluster.clientOf(workflows).advance({ ...report, ending: undefined, code: "test" })).status;
     };

@@ -23,9 +23,8 @@ export function cancel(runs: Runs, { force, token, ...name }: CancelRequest): bo
   if ((token ?? run.token) !== run.token || (run.isCancelling === true && force !== true)) return false;
   cancelChildren(lifecycle, force);
   if (run.hold !== 0) lifecycle.alert();
-  // Its first steps begin before its first report.
-  const mayHaveSteps = run.entries > 1 || (run.steps ?? 0) > 0 || run.revision === 1;
-  if (mayHaveSteps && force !== true) {
+  const hasSteps = run.entries > 1 || (run.steps ?? 0) > 0;
+  if (hasSteps && force !== true) {
     run.isCancelling = true;
     lifecycle.resume();
   } else lifecycle.end("cancelled", cancelledOutcome(name));

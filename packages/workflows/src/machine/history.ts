@@ -102,6 +102,8 @@ export type Ask =
 
 export type StepEvent = { readonly key: string } & (
   | Ask
+  /** The function has not asked for the steps that its start has opened. */
+  | { readonly type: "retract" }
   /** The function has taken a change. */
   | { readonly type: "changed" }
   /** It has got RunCancelled for all open steps, except those of a clean-up that was under way. */

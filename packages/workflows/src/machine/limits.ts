@@ -20,6 +20,8 @@ export const workflowLimits = {
   signalNames: 100,
   /** The versions of a function whose order a workflow remembers. */
   codes: 1000,
+  /** The steps that a start may open. */
+  firstSteps: 16,
   /** A report or an answer ends when it has reached this size. */
   pageBytes: 256 * 1024,
 } as const;

@@ -39,7 +39,7 @@ export interface RunCursor {
   readonly knownRevision?: number | undefined;
 }
 
-export interface RunPage extends RunSummary, Readonly<Pick<StoredRun, "token" | "hold" | "revision">> {
+export interface RunPage extends RunSummary, Readonly<Pick<StoredRun, "token" | "hold" | "revision" | "expectedBy">> {
   readonly outcome: StepOutcome | undefined;
   readonly isCancelling: boolean;
   /** See `decodeEntries`. They begin at the position `first`, which may be before the one that was asked for. */
@@ -120,11 +120,25 @@ export function pageOf(tables: WorkflowTables, run: Readonly<StoredRun>, cursor:
   }
   const own = next === undefined ? ownStepOf(run) : undefined;
   if (own !== undefined) open.push(shown(own, nowMs, false));
-  const { token, hold, revision, isCancelling = false } = run;
+  const { token, hold, revision, expectedBy, isCancelling = false } = run;
   const news = next === undefined && knownRevision !== undefined ? newsOf(tables, run, nowMs) : undefined;
   const signals = next === undefined && knownRevision === undefined ? signalNamesOf(tables, run) : [];
   const outcome = outcomeOfRun(run);
-  return { ...summaryOf(run), token, hold, revision, outcome, isCancelling, history, first, open, news, signals, next };
+  return {
+    ...summaryOf(run),
+    token,
+    hold,
+    revision,
+    expectedBy,
+    outcome,
+    isCancelling,
+    history,
+    first,
+    open,
+    news,
+    signals,
+    next,
+  };
 }
 
 /** A child does not change while it is open. So waking a run with thousands of them reads none. */

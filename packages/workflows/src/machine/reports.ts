@@ -26,11 +26,11 @@ export function advance(runs: Runs, report: RunReport): Receipt {
   const refusal = refusalOf(lifecycle, report);
   if (refusal !== undefined) return { status: refusal, arrivals: [] };
   lifecycle.run.revision += 1;
+  if (lifecycle.run.expectedBy !== undefined) lifecycle.run.expectedBy = undefined;
   if (events.some(({ type }) => type === "settle" || type === "take")) lifecycle.noteProgress();
   if (ending?.type !== "pause" && report.isLate !== true) lifecycle.enter("running");
   for (const event of events) {
-    requireText("step", event.key, 2 * jobLimits.nameLength);
-    if (!/^[a-z]+ \d+ /.test(event.key)) throw new TypeError("key: expected the key of a step");
+    requireStepKey(event.key);
     if (event.type === "call") lifecycle = call(runs, lifecycle, event);
     else apply(runs, lifecycle, event, report);
     if (lifecycle.run.outcome === undefined) failIfTooLarge(lifecycle);
@@ -43,6 +43,12 @@ export function advance(runs: Runs, report: RunReport): Receipt {
   if (ending?.type !== "wait" || news.arrivals.length > 0) return { status: "held", ...news };
   lifecycle.wait();
   return { status: "waiting", arrivals: [] };
+}
+
+/** @throws TypeError, RangeError */
+export function requireStepKey(key: string): void {
+  requireText("step", key, 2 * jobLimits.nameLength);
+  if (!/^[a-z]+ \d+ /.test(key)) throw new TypeError("key: expected the key of a step");
 }
 
 /** The hold outlasts its lease, so a report counts while nobody else has taken the run. */
@@ -63,6 +69,8 @@ function apply(
   switch (event.type) {
     case "step":
       return begin(lifecycle, key);
+    case "retract":
+      return steps.closeAll();
     case "changed":
       return record(lifecycle, { key, startedAt: context.now }, { value: code });
     case "cancel":
@@ -93,15 +101,10 @@ function apply(
   }
 }
 
-/** The first steps of a run begin when it is taken, before any report. They may have ended by the first one. */
-function startOf({ run, context }: RunLifecycle): number {
-  return run.revision === 2 && run.entries === 1 ? run.since : context.now;
-}
-
-/** An attempt begins. The step is open already after a backoff or a takeover. */
+/** An attempt begins. The step is open already after a start, a backoff or a takeover. */
 function begin(lifecycle: RunLifecycle, key: string): void {
   const step = lifecycle.steps.get(key);
-  if (step === undefined) lifecycle.steps.open(key, startOf(lifecycle));
+  if (step === undefined) lifecycle.steps.open(key, lifecycle.context.now);
   else if (step.at !== undefined) lifecycle.steps.schedule(step, undefined);
 }
 
@@ -170,7 +173,7 @@ function call(
 }
 
 function backOff(lifecycle: RunLifecycle, { key, error, backoffMs }: EventOf<"backoff">): void {
-  const step = lifecycle.steps.get(key) ?? lifecycle.steps.open(key, startOf(lifecycle));
+  const step = lifecycle.steps.require(key);
   const failures = (step.failures ?? 0) + 1;
   const lastError = String(error).slice(0, jobLimits.errorLength);
   endAfter(lifecycle, step, backoffAfter(failures, backoffMs, lifecycle.context.random), { failures, lastError });
@@ -178,13 +181,13 @@ function backOff(lifecycle: RunLifecycle, { key, error, backoffMs }: EventOf<"ba
 
 function settle(lifecycle: RunLifecycle, { key, outcome: given }: EventOf<"settle">): void {
   const { run, steps } = lifecycle;
-  const step = given === undefined ? steps.require(key) : steps.get(key);
-  const arrived = step?.at === undefined ? undefined : outcomeOf(step);
+  const step = steps.require(key);
+  const arrived = step.at === undefined ? undefined : outcomeOf(step);
   const outcome = requireOutcome(arrived ?? given);
-  if (step !== undefined) steps.close(step);
+  steps.close(step);
   // An outcome that has arrived is counted already.
-  run.sizeBytes -= step?.value?.length ?? 0;
-  record(lifecycle, step ?? { key, startedAt: startOf(lifecycle) }, outcome);
+  run.sizeBytes -= step.value?.length ?? 0;
+  record(lifecycle, step, outcome);
 }
 
 function record(

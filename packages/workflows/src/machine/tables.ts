@@ -43,6 +43,8 @@ export interface StoredRun extends Task {
   childrenAt?: number;
   /** The token of the run whose child it is. */
   startedBy?: string;
+  /** Until its first report: the code whose usual first steps its start has opened. */
+  expectedBy?: string | undefined;
   isCancelling?: boolean;
   endedAt?: number | undefined;
   /** Its encoded result or error, once it has ended. */
@@ -147,7 +149,7 @@ const runColumns = [
   ...(["token", "startedAt", "number", "state", "revision", "entries", "tail", "paged", "sizeBytes"] as const),
   ...(["steps", "stepKey", "stepNumber", "stepStartedAt", "agenda", "listeners", "signals", "children"] as const),
   ...(["waiters", "starts", "news", "childrenAt", "startedBy", "isCancelling", "endedAt", "outcome", "error"] as const),
-  ...(["failedBy", "pauses", "pausedBy"] as const),
+  ...(["failedBy", "pauses", "pausedBy", "expectedBy"] as const),
 ] as const;
 
 export const workflowTables = builtInTables({

@@ -1,12 +1,13 @@
 /** The machine of all workflows of a cluster. It stores the runs, and instances run their functions. */
 import { checkLease, work, type LeaseName, type Worker, type WorkerReport } from "@synod/jobs/internal";
-import { defineBuiltIn, notFound, pageByName, requireText } from "@synod/machines/internal";
+import { defineBuiltIn, notFound, pageByName, requireText, requireWhole } from "@synod/machines/internal";
 import { cancel } from "./cancel.ts";
 import { adopt, alertsFor, join, resumePaused } from "./deploys.ts";
 import type { RunName, StepOutcome } from "./history.ts";
-import { outcomeOfRun } from "./lifecycle.ts";
+import { outcomeOfRun, type RunLifecycle } from "./lifecycle.ts";
 import { countsOf, list, read, workflowSummaryOf } from "./reads.ts";
-import { advance } from "./reports.ts";
+import { workflowLimits } from "./limits.ts";
+import { advance, requireStepKey } from "./reports.ts";
 import { retry, retryChild } from "./retry.ts";
 import { newWorkflow, Runs, type NewRun } from "./runs.ts";
 import { signal } from "./signals.ts";
@@ -14,7 +15,7 @@ import { workflowTables } from "./tables.ts";
 
 export interface StartRequest extends NewRun {
   /** The instance that starts the run, if it has room to take it. */
-  readonly taker?: (Worker & { readonly code: string }) | undefined;
+  readonly taker?: (Worker & { readonly code: string; readonly firstSteps: readonly string[] }) | undefined;
 }
 
 /** False for a duplicate. It has more than `true` if the starter has taken the run. */
@@ -62,8 +63,20 @@ function startRun(runs: Runs, request: StartRequest): Started {
   if (runs.lineOf(workflow).peek(id) !== undefined) return false;
   if (taker !== undefined) requireText("code", taker.code);
   const holder = taker && { lease: runs.leases.renew(taker, workflow), code: taker.code };
-  const { token, hold } = runs.start(request, holder).run;
-  return holder === undefined || hold === 0 ? true : [token, hold, holder.lease.term];
+  const lifecycle = runs.start(request, holder);
+  const { token, hold } = lifecycle.run;
+  if (taker === undefined || holder === undefined || hold === 0) return true;
+  openFirstSteps(lifecycle, taker);
+  return [token, hold, holder.lease.term];
+}
+
+function openFirstSteps({ run, steps }: RunLifecycle, { code, firstSteps }: NonNullable<StartRequest["taker"]>): void {
+  requireWhole("the number of first steps", firstSteps.length, 0, workflowLimits.firstSteps);
+  for (const key of firstSteps) {
+    requireStepKey(key);
+    steps.open(key, run.startedAt);
+    run.expectedBy = code;
+  }
 }
 
 /** Returns false unless the run has ended. */

@@ -1,20 +1,9 @@
 /**
  * One stay of a run on an instance: it replays the function, performs steps, and reports to the machine until the run ends or only
  * waits. It has at most one report under way. A step begins when the report that asks for it is stored, and with it all outcomes
- * that it may depend on. The first steps of a run depend on none, and begin at once.
+ * that it may depend on. The start of a run may have stored its first steps.
  */
-import {
-  answerTo,
-  pause,
-  run,
-  Wait,
-  Cancelled,
-  Closed,
-  CommandRefused,
-  command,
-  pauseMs,
-  rethrow,
-} from "@synod/calls/internal";
+import { pause, run, Wait, Cancelled, Closed, CommandRefused, command, pauseMs, rethrow } from "@synod/calls/internal";
 import type { Routine, Link } from "@synod/calls/internal";
 import { decodeData } from "@synod/jobs/internal";
 import { CallAborted } from "@synod/machines/internal";
@@ -26,6 +15,7 @@ import { workflows } from "../machine/workflows.ts";
 import { beginAttempt, type Attempt, type AttemptEnd } from "./attempt.ts";
 import type { History } from "./clean-up.ts";
 import { firstPageOf } from "./event-page.ts";
+import { areSteps, type FirstSteps } from "./first-steps.ts";
 import { giveCancel, type Finished } from "./give-cancel.ts";
 import type { LoadedRun } from "./load.ts";
 import type { StoredSteps, Replay } from "./replay.ts";
@@ -43,6 +33,7 @@ export interface Instance {
   /** Fires when the instance begins to close. */
   readonly closing: AbortSignal;
   readonly newReplay: () => Replay;
+  readonly firstSteps: FirstSteps;
 }
 
 /** This instance's hold on a run. */
@@ -74,8 +65,6 @@ export class Execution {
   /** The news of the last answer. The machine repeats what the function does not take of it. */
   #news: News = { arrivals: [] };
   #stopDueTimer: (() => void) | undefined;
-  /** The events of the first steps, which have begun before their report. */
-  #begun: readonly StepEvent[] = [];
   readonly #attempts = new Map<string, Attempt>();
   /** The run is paused or has failed, and the instance stays only for the attempts under way. */
   #isLate = false;
@@ -119,7 +108,6 @@ export class Execution {
       // A failed run is held only because this instance has stayed on for its attempts.
       if (this.#run.outcome !== undefined) this.#isLate = true;
       else if (!(yield* this.#begin())) return "overshot";
-      yield* this.#beginFirstSteps();
       for (;;) {
         const status = yield* this.#goOn();
         if (status === "cancelled") return yield* this.#abortForCancel();
@@ -138,8 +126,11 @@ export class Execution {
   *#begin(): Routine<boolean> {
     const replay = this.#replay;
     const { history, open, news = this.#news, isCancelling, finished } = this.#run;
-    const stored = { history, open };
+    // Other code must take these steps as they are stored, because they may have begun.
+    const areExpected = this.#run.expectedBy === this.#instance.definition.code;
+    const stored = { history, open: areExpected ? [] : open };
     yield* replay.revision === 0 ? this.#start(replay, stored) : replay.catchUp(stored);
+    if (this.#revision === 1 && stored.open.length === 0) this.#beginFirstSteps(open.map(({ key }) => key));
     if (!isCancelling || replay.isCancelled || replay.ending !== undefined) {
       this.#hear(news);
       return true;
@@ -148,19 +139,16 @@ export class Execution {
     return yield* giveCancel(replay, cancelled, (entries) => this.#trial(entries));
   }
 
-  /** A step that ends at once then needs no report of its own. */
-  *#beginFirstSteps(): Routine<void> {
+  /** @param expected the keys of those that the start has opened */
+  #beginFirstSteps(expected: readonly string[]): void {
     const replay = this.#replay;
-    const { link, closing } = this.#instance;
-    const { events } = replay;
-    const isFirst = this.#revision === 1 && !this.#run.isCancelling && replay.ending === undefined && !closing.aborted;
-    if (!isFirst || events.length === 0 || firstPageOf(events).length < events.length) return;
-    if (!events.every(({ type }) => type === "step")) return;
+    const { firstSteps, closing } = this.#instance;
+    if (replay.ending?.type !== "pause") firstSteps.note(replay.events.filter(({ type }) => type !== "output"));
+    if (expected.length === 0) return;
+    if (!areSteps(replay.events, expected)) return void replay.events.unshift({ type: "retract", key: inputKey });
+    if (this.#run.isCancelling || replay.ending !== undefined || closing.aborted) return;
     replay.events = [];
-    for (const { key } of events) this.#attempt(key);
-    yield* answerTo<void>((resolve) => link.soon(resolve));
-    this.#begun = events.filter(({ key }) => this.#attempts.has(key));
-    replay.events.unshift(...this.#begun);
+    for (const key of expected) this.#attempt(key);
   }
 
   #hear(news: News): void {
@@ -268,7 +256,7 @@ export class Execution {
     if (status !== "held") return status;
     this.#hear(receipt);
     if (report.staysOn === true) this.#stayOn();
-    for (const event of events) if (event.type === "step" && !this.#begun.includes(event)) this.#attempt(event.key);
+    for (const { type, key } of events) if (type === "step") this.#attempt(key);
     return "held";
   }
 

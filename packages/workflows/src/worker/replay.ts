@@ -38,7 +38,15 @@ const foreignAwait =
   "move I/O and timers into run.step, and use run only outside of steps";
 
 /** The events that record what has happened, and start nothing. */
-const facts: ReadonlySet<StepEvent["type"]> = new Set(["settle", "take", "output", "backoff", "changed", "cancel"]);
+const facts: ReadonlySet<StepEvent["type"]> = new Set([
+  "settle",
+  "take",
+  "output",
+  "backoff",
+  "changed",
+  "cancel",
+  "retract",
+]);
 /** The events that add an entry to the history. */
 const entries: ReadonlySet<StepEvent["type"]> = new Set(["settle", "take", "changed", "cancel"]);
 
@@ -372,7 +380,8 @@ export class Replay {
   #diverge(expected: string): void {
     const { ending } = this;
     if (ending?.type === "pause") return;
-    const asked = this.events.find(({ type }) => type !== "output")?.key ?? [...this.pending.keys()].at(-1);
+    const asked =
+      this.events.find(({ type }) => type !== "output" && type !== "retract")?.key ?? [...this.pending.keys()].at(-1);
     this.pause(divergence(expected, asked, ending?.outcome));
   }
 }

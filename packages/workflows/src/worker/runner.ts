@@ -9,6 +9,7 @@ import type { RunPage, RunPosition, TakenRun } from "../machine/reads.ts";
 import type { NewRun } from "../machine/runs.ts";
 import { workflows, type Started, type StartRequest } from "../machine/workflows.ts";
 import { Execution, type ExecutionEnd, type Hold, type Instance } from "./execution.ts";
+import { FirstSteps } from "./first-steps.ts";
 import type { Finished } from "./give-cancel.ts";
 import { loadRun, type LoadedRun } from "./load.ts";
 import { Replay } from "./replay.ts";
@@ -36,6 +37,7 @@ export class WorkflowRunner {
   /** With the ids of their runs. */
   readonly #executions = new Map<Execution, string>();
   readonly #waiting: WaitingReplays;
+  readonly #firstSteps = new FirstSteps();
   /** By the ids of the runs that it holds: those who wait for their results. */
   readonly #awaiting = new Map<string, ((result: StepOutcome | undefined) => void)[]>();
   /** Whether other code has paused runs since this one began to look for them, and where that search goes on. */
@@ -67,13 +69,13 @@ export class WorkflowRunner {
   claim(run: NewRun): OwnStart | undefined {
     const claim = this.#loop?.claim();
     if (claim === undefined) return undefined;
-    const { code } = this.#definition;
+    const taker = { ...claim.worker, code: this.#definition.code, firstSteps: this.#firstSteps.expected };
     return {
-      request: { ...run, taker: { ...claim.worker, code } },
+      request: { ...run, taker },
       answered(answer) {
         if (typeof answer === "boolean") return claim.answered(undefined);
         const [token, hold, term] = answer;
-        claim.answered({ task: { id: run.id, hold, token, page: firstPage(run, token, hold, code) }, term });
+        claim.answered({ task: { id: run.id, hold, token, page: firstPage(run, token, hold, taker) }, term });
       },
       failed(failure) {
         if (hasNotRun(failure) || failure instanceof QuotaExceeded) claim.answered(undefined);
@@ -172,7 +174,13 @@ export class WorkflowRunner {
 
   #instanceFor(id: string): Instance {
     const newReplay = (): Replay => this.#newReplay(id);
-    return { link: this.#link, definition: this.#definition, closing: this.#closing.signal, newReplay };
+    return {
+      link: this.#link,
+      definition: this.#definition,
+      closing: this.#closing.signal,
+      newReplay,
+      firstSteps: this.#firstSteps,
+    };
   }
 
   *#perform(execution: Execution, id: string): Routine<ExecutionEnd> {
@@ -243,9 +251,15 @@ export class WorkflowRunner {
 }
 
 /** What the machine has stored of a run that this instance has started and taken. */
-function firstPage({ id, input, checked }: NewRun, token: string, hold: number, code: string): RunPage {
+function firstPage(
+  { id, input, checked }: NewRun,
+  token: string,
+  hold: number,
+  { code, firstSteps }: NonNullable<StartRequest["taker"]>,
+): RunPage {
+  const open = firstSteps.map((key, number) => ({ key, number, startedAt: 0 }));
   const history = encodeEntry(inputEntry(input, checked, code));
   const summary = { id, state: "running", startedAt: 0, endedAt: undefined, error: undefined } as const;
-  const nothing = { outcome: undefined, isCancelling: false, open: [], news: undefined, signals: [], next: undefined };
-  return { ...summary, token, hold, revision: 1, history, first: 0, ...nothing };
+  const nothing = { outcome: undefined, isCancelling: false, news: undefined, signals: [], next: undefined };
+  return { ...summary, token, hold, revision: 1, expectedBy: code, open, history, first: 0, ...nothing };
 }
