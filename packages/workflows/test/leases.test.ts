@@ -60,6 +60,23 @@ describe("a first step that its start has stored", () => {
     expect(await flow.result("a")).toBe(100);
   });
 
+  test("does not pause a run that begins in another way, if its instance dies and other code goes on", async () => {
+    const { start, advance } = instances();
+    const first = start();
+    const old = first.workflow(
+      "flow",
+      (run, name: string) => (name === "card" || first.kill(), run.step(name, () => name)),
+      quiet,
+    );
+    await old.start("card");
+    await advance(1000);
+    await old.start("invoice", { id: "a" });
+    await advance(0);
+    const flow = start().workflow("flow", (run, name: string) => run.step(name, () => `new ${name}`));
+    await advance(10_000);
+    expect(await flow.get("a")).toMatchObject({ result: "new invoice", steps: [{ name: "invoice" }] });
+  });
+
   test("is dropped if the run begins in another way", async () => {
     const { start, advance } = instances();
     const flow = start().workflow("flow", (run, name: string) => run.step(name, () => name));

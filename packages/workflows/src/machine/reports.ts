@@ -26,7 +26,8 @@ export function advance(runs: Runs, report: RunReport): Receipt {
   const refusal = refusalOf(lifecycle, report);
   if (refusal !== undefined) return { status: refusal, arrivals: [] };
   lifecycle.run.revision += 1;
-  if (lifecycle.run.expectedBy !== undefined) lifecycle.run.expectedBy = undefined;
+  // A pause alone does not show whether the guess was right.
+  if (lifecycle.run.expectedBy !== undefined && events.length > 0) lifecycle.run.expectedBy = undefined;
   if (events.some(({ type }) => type === "settle" || type === "take")) lifecycle.noteProgress();
   if (ending?.type !== "pause" && report.isLate !== true) lifecycle.enter("running");
   for (const event of events) {

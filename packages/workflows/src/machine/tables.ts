@@ -43,7 +43,7 @@ export interface StoredRun extends Task {
   childrenAt?: number;
   /** The token of the run whose child it is. */
   startedBy?: string;
-  /** Until its first report: the code whose usual first steps its start has opened. */
+  /** Until its function has gone on: the code whose usual first steps its start has opened. */
   expectedBy?: string | undefined;
   isCancelling?: boolean;
   endedAt?: number | undefined;

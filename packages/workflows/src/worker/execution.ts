@@ -23,8 +23,11 @@ import { performRun } from "./run.ts";
 import type { Definition } from "./types.ts";
 import { outputFor, type Sent } from "./values.ts";
 
-/** `overshot`: an outcome that came with the cancel has ended a cancelled function, so that it could not get its cancel. */
-export type ExecutionEnd = Exclude<Receipt["status"], "held" | "cancelled"> | "overshot";
+/**
+ * `overshot`: an outcome that came with the cancel has ended a cancelled function, so that it could not get its cancel.
+ * `misguessed`: the function does not ask for the first steps that other code has expected.
+ */
+export type ExecutionEnd = Exclude<Receipt["status"], "held" | "cancelled"> | "overshot" | "misguessed";
 
 /** What the executions of one instance share. */
 export interface Instance {
@@ -106,8 +109,9 @@ export class Execution {
     this.#replay.onInterrupt = () => this.#changed.end();
     try {
       // A failed run is held only because this instance has stayed on for its attempts.
-      if (this.#run.outcome !== undefined) this.#isLate = true;
-      else if (!(yield* this.#begin())) return "overshot";
+      this.#isLate = this.#run.outcome !== undefined;
+      const obstacle = this.#isLate ? undefined : yield* this.#begin();
+      if (obstacle !== undefined) return obstacle;
       for (;;) {
         const status = yield* this.#goOn();
         if (status === "cancelled") return yield* this.#abortForCancel();
@@ -122,31 +126,32 @@ export class Execution {
     }
   }
 
-  /** Returns false if it has overshot a cancel. */
-  *#begin(): Routine<boolean> {
+  *#begin(): Routine<"overshot" | "misguessed" | undefined> {
     const replay = this.#replay;
     const { history, open, news = this.#news, isCancelling, finished } = this.#run;
-    // Other code must take these steps as they are stored, because they may have begun.
+    // Other code first takes these steps as they are stored, because they may have begun.
     const areExpected = this.#run.expectedBy === this.#instance.definition.code;
     const stored = { history, open: areExpected ? [] : open };
     yield* replay.revision === 0 ? this.#start(replay, stored) : replay.catchUp(stored);
-    if (this.#revision === 1 && stored.open.length === 0) this.#beginFirstSteps(open.map(({ key }) => key));
+    if (!areExpected && this.#run.expectedBy !== undefined && replay.ending?.type === "pause") return "misguessed";
+    if (areExpected || (this.#revision === 1 && open.length === 0)) this.#beginFirstSteps(open.map(({ key }) => key));
     if (!isCancelling || replay.isCancelled || replay.ending !== undefined) {
       this.#hear(news);
-      return true;
+      return undefined;
     }
     const cancelled = { history, arrivals: news.arrivals, finished };
-    return yield* giveCancel(replay, cancelled, (entries) => this.#trial(entries));
+    return (yield* giveCancel(replay, cancelled, (entries) => this.#trial(entries))) ? undefined : "overshot";
   }
 
   /** @param expected the keys of those that the start has opened */
   #beginFirstSteps(expected: readonly string[]): void {
     const replay = this.#replay;
     const { firstSteps, closing } = this.#instance;
-    if (replay.ending?.type !== "pause") firstSteps.note(replay.events.filter(({ type }) => type !== "output"));
+    if (replay.ending?.type === "pause") return;
+    firstSteps.note(replay.events.filter(({ type }) => type !== "output"));
     if (expected.length === 0) return;
     if (!areSteps(replay.events, expected)) return void replay.events.unshift({ type: "retract", key: inputKey });
-    if (this.#run.isCancelling || replay.ending !== undefined || closing.aborted) return;
+    if (this.#revision > 1 || this.#run.isCancelling || replay.ending !== undefined || closing.aborted) return;
     replay.events = [];
     for (const key of expected) this.#attempt(key);
   }

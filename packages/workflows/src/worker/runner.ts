@@ -136,6 +136,7 @@ export class WorkflowRunner {
     const { lost } = hold;
     let status: ExecutionEnd | undefined;
     let finished: readonly Finished[] = [];
+    let isMisguessed = false;
     for (let given = page; !lost.aborted; given = undefined) {
       try {
         const replay = this.#waiting.take(token) ?? this.#newReplay(id);
@@ -147,12 +148,14 @@ export class WorkflowRunner {
         // A cancel needs the whole history.
         if (loaded.isCancelling && !replay.isCancelled && isKept) continue;
         const known = status === "overshot" ? { ...loaded, news: undefined, finished: [] } : { ...loaded, finished };
+        if (isMisguessed && known.expectedBy !== undefined) known.expectedBy = this.#definition.code;
         const execution = new Execution(this.#instanceFor(id), hold, known, replay);
         status = yield* this.#perform(execution, id);
         finished = execution.finished;
+        isMisguessed ||= status === "misguessed";
         if (status === "waiting") this.#waiting.keep(token, replay);
         if (status === "completed" && replay.ending?.type === "end") return replay.ending.outcome;
-        if (status !== "stale" && status !== "overshot") return undefined;
+        if (status !== "stale" && status !== "overshot" && status !== "misguessed") return undefined;
       } catch (failure) {
         if (!(yield* this.#recover(failure, lost))) break;
       }
