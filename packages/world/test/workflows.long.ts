@@ -128,6 +128,7 @@ test.each([
       },
     }),
     found: /runs again on its instance/,
+    skipped: 70,
   },
   {
     mistake: "a cancel runs no clean-up",
