@@ -93,7 +93,8 @@ export const machineCases: readonly Case[] = [
       const cost = await completed(
         meter,
         concurrency,
-        () => queue.add("mail", mail),
+        // The worker of the round before would take some of these jobs.
+        () => Promise.all(closing).then(() => queue.add("mail", mail)),
         async (ended, all) => {
           const worker = workerOf(name, concurrency).on("completed", ended);
           await all;
