@@ -154,7 +154,7 @@ groups:
         annotations:
           summary: Runs of a workflow have been paused for 10 minutes.
           action: >-
-            Read the error of a run. Deploy code that fits its steps and values, and it continues by itself; or cancel it with
+            Read the error of a run. Remove its cause, mostly by a deploy, and it continues by itself; or cancel it with
             --force.
 
       - alert: SynodRunsFailed

@@ -121,7 +121,7 @@ test("with only the commands, one can find why an order of the shop is stuck, an
   shop.nameCharge("pay");
   await shop.post("confirm/cy");
   await printing("runs list checkout --state paused", /^cy +paused /m);
-  const paused = await printing("runs show checkout cy", /^error .*charge[^]*Deploy code that matches/m);
+  const paused = await printing("runs show checkout cy", /^error .*charge[^]*Remove the cause of its error/m);
   shop.nameCharge("charge");
   // Its timer may have tried it already.
   await follow(paused);

@@ -110,6 +110,7 @@ export class Commands {
       ...(this.#machines.builtIn.has(running.code.name) && {
         machineByName: this.#machineByName,
         areRowsFull: () => this.#quota.areRowsFull,
+        withinReserve: <Result>(work: () => Result) => this.#quota.withinReserve(work),
         tablesOf: this.#tablesOf,
       }),
     };

@@ -5,6 +5,12 @@ import type { Machines } from "./machines.ts";
 /** Nobody repeats a timer, so timers may exceed the limit by this factor before they fail. */
 export const timerShare = 1.1;
 
+/** Accepted work may exceed the limit of rows by this share of it, or by `minReserveBytes` if that is more. */
+const reserveShare = 0.5;
+const minReserveBytes = 16 * 2 ** 20;
+
+const rowRemedy = "delete rows, lower keepMs of workflows, or raise rowLimitBytes";
+
 export class Quota {
   readonly #machines: Machines;
   readonly #heapBytes: number;
@@ -31,8 +37,21 @@ export class Quota {
     if (sizeBytes <= beforeBytes || !this.#areRowsAbove(share * this.rowLimitBytes)) return;
     const message =
       `the rows of all machines take ${mebibytes(beforeBytes - this.#machines.journalBytes)}, this call adds ${sizeBytes - beforeBytes} bytes, and their limit is ` +
-      `${mebibytes(this.rowLimitBytes)}; delete rows, lower keepMs of workflows, or raise rowLimitBytes`;
+      `${mebibytes(this.rowLimitBytes)}; ${rowRemedy}`;
     throw this.#refusal(machine, message);
+  }
+
+  /** Runs a part of accepted work that could grow without end. @throws RangeError if it adds rows beyond the reserve */
+  withinReserve<Result>(work: () => Result): Result {
+    const { rows } = this.#machines;
+    const beforeBytes = rows.sizeBytes;
+    const result = work();
+    const reserveBytes = Math.max(reserveShare * this.rowLimitBytes, minReserveBytes);
+    if (rows.sizeBytes <= beforeBytes || !this.#areRowsAbove(this.rowLimitBytes + reserveBytes)) return result;
+    throw new RangeError(
+      `the rows of all machines have used up their limit of ${mebibytes(this.rowLimitBytes)}, and the reserve of ` +
+        `${mebibytes(reserveBytes)} for work under way; ${rowRemedy}`,
+    );
   }
 
   /** @param share of the limit. @throws QuotaExceeded, or the `quotaError` of a built-in machine */

@@ -55,6 +55,8 @@ export interface BuiltInContext<Timers extends string | object = string> extends
   readonly machineByName: (need: Need) => NamedMachine;
   /** Whether the rows are at their limit, for a timer that would begin new work. */
   readonly areRowsFull: () => boolean;
+  /** Runs a part of accepted work that could grow without end. @throws RangeError if it adds rows far beyond their limit */
+  readonly withinReserve: <Result>(work: () => Result) => Result;
   /** The tables of another built-in machine, until the command returns. */
   readonly tablesOf: <Tables>(
     machine: Pick<MachineDefinition, "name" | "version"> & { readonly tables: Tables },

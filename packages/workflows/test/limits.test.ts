@@ -19,6 +19,8 @@ const shop = defineMachine(import.meta, {
       sales.insert({ id, note: "x".repeat(1000) });
       queue("mails").add(id);
     },
+    note: ({ sales }, id: string) => void sales.insert({ id, note: "x".repeat(1_000_000) }),
+    drop: ({ sales }, id: string) => sales.delete(id),
     order: (_, id: string, { workflow }) => workflow("orders").start(undefined, { id }),
     confirm: (_, id: string, { workflow }) => workflow("orders").signal(id, "confirmed", "x".repeat(1000)),
     add: (_, name: string, { queue }) => queue(name).add("data", { id: "a" }),
@@ -61,6 +63,39 @@ test("at the limit of rows, new work is refused, and accepted work ends and is k
   expect(await orders.start(undefined, { id: ids[0] })).toMatchObject({ isDuplicate: true });
   await cluster.advance(1000);
   expect(await orders.counts()).toMatchObject({ completed: 0 });
+});
+
+test("a run that would add rows without end is paused at the reserve, and goes on when there is room", async () => {
+  await using cluster = testCluster({ machines: [shop], quotaBytes: 2 ** 20 });
+  const child = cluster.workflow("child", () => "done");
+  const late = cluster.workflow(
+    "late",
+    async (run) => {
+      await run.waitFor("go");
+      return (await run.start(child)).result();
+    },
+    quiet,
+  );
+  const notes = cluster.workflow(
+    "notes",
+    async (run) => {
+      for (let id = 0; id < 20; id++) await run.call(shop).note(String(id));
+    },
+    quiet,
+  );
+  await late.start(undefined, { id: "a" });
+  await notes.start(undefined, { id: "a" });
+  await cluster.advance(0);
+  const paused = { state: "paused", error: expect.stringContaining("raise rowLimitBytes") };
+  // 17 notes fit into 1 MiB and its reserve of 16.
+  expect(await notes.get("a")).toMatchObject({ ...paused, steps: { length: 17 } });
+  for (let count = 0; count < 4; count++) await late.signal("a", "unused", "x".repeat(250_000));
+  await late.signal("a", "go");
+  await cluster.advance(0);
+  expect(await late.get("a")).toMatchObject(paused);
+  for (let id = 0; id < 10; id++) await cluster.clientOf(shop).drop(String(id));
+  await cluster.advance(hourMs);
+  expect([await notes.result("a"), await late.result("a")]).toEqual([undefined, "done"]);
 });
 
 describe("a queue", () => {

@@ -76,7 +76,7 @@ function retrying(name: RunName, { state }: RunDetails): Question {
     title: `Retry the run ${name.id}?`,
     consequence:
       state === "paused"
-        ? "It is replayed now. It pauses again unless the code of an instance matches its steps and values."
+        ? "It is replayed now. It pauses again unless the cause of its error is gone."
         : "Its failed steps and children get all their attempts again. Steps that have succeeded do not run again.",
     perform: () => act("retry-run", name),
     done: "The run is being retried.",

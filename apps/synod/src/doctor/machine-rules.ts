@@ -152,7 +152,7 @@ export function* jobProblems({ status }: AnsweringNode): Generator<Problem> {
     workflows.flatMap(({ name, counts: { paused } }) =>
       paused === 0 ? [] : `${paused} of ${nameOf("workflow", name)}`,
     ),
-    "Read the error of a run. Deploy code that fits its steps and values, and it continues by itself; or cancel it with --force.",
+    "Read the error of a run. Remove its cause, mostly by a deploy, and it continues by itself; or cancel it with --force.",
   );
   yield* problemOf(
     "failed-runs",

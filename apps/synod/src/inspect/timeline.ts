@@ -57,7 +57,7 @@ function adviceFor(workflow: string, run: RunStatus, commandLine: CommandLine): 
     ];
   }
   if (run.state === "paused")
-    return [`Deploy code that matches its steps and values. It then goes on by itself, or with: ${retry}`];
+    return [`Remove the cause of its error, mostly by a deploy. It then goes on by itself, or with: ${retry}`];
   const signals = awaitedSignals(run).map((name) => commandLine("runs signal", workflow, run.id, name));
   const isIdle = run.state === "running" && signals.length === 0;
   if (isIdle) return ["If it does not go on, check that an instance defines this workflow, and that no step hangs."];

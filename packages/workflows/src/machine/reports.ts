@@ -94,7 +94,7 @@ function apply(
     case "output":
       return storeOutput(lifecycle, event, code);
     case "child":
-      return startChild(runs, lifecycle, event);
+      return context.withinReserve(() => startChild(runs, lifecycle, event));
     case "backoff":
       return backOff(lifecycle, event);
     case "settle":
@@ -160,13 +160,14 @@ function call(
 ): RunLifecycle {
   const value = decodeData(input);
   const called = runs.context.machineByName({ machine, version });
-  let outcome: StepOutcome;
   runs.save();
-  try {
-    outcome = called.call(command, value, (answer) => ({ value: encodeValue(`the answer of ${command}`, answer) }));
-  } catch (thrown) {
-    outcome = failureOf(thrown, called.errors);
-  }
+  const outcome = runs.context.withinReserve((): StepOutcome => {
+    try {
+      return called.call(command, value, (answer) => ({ value: encodeValue(`the answer of ${command}`, answer) }));
+    } catch (thrown) {
+      return failureOf(thrown, called.errors);
+    }
+  });
   const lifecycle = runs.open(name);
   if (lifecycle === undefined) throw new RangeError(`${command} has removed the run ${name.id}, which has called it`);
   lifecycle.arrive(lifecycle.steps.open(key, runs.context.now), outcome);
