@@ -1,4 +1,6 @@
 import { testCluster } from "@synod/client/testing";
+import { InvalidInput } from "@synod/machines";
+import { z } from "zod";
 import { describe, expect, test } from "vitest";
 import type { Run } from "../src/worker/types.ts";
 import { instances } from "../../client/test/instances.ts";
@@ -24,6 +26,16 @@ describe("the schedule of a workflow", () => {
     expect([await cluster.removeSchedule("monthly"), await cluster.removeSchedule("monthly")]).toEqual([true, false]);
     await cluster.advance(hourMs);
     expect(bills).toEqual(["acme 1", "apex 2"]);
+  });
+
+  test("is refused with an input that the workflow's schema refuses", async () => {
+    await using cluster = testCluster({ now: 0 });
+    const input = z.object({ cents: z.int().positive(), scheduledAt: z.date() });
+    const flow = cluster.workflow("billing", (_, { cents }) => cents, { input });
+    await cluster.schedule("monthly", { ...hourly, input: { cents: 5 } }, flow);
+    await expect(cluster.schedule("monthly", { ...hourly, input: { cents: -5 } }, flow)).rejects.toThrow(InvalidInput);
+    await cluster.advance(hourMs);
+    expect(await flow.result("monthly/1970-01-01T01:00:00.000Z")).toBe(5);
   });
 
   test("starts one run for all that no instance has served", async () => {

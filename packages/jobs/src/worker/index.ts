@@ -19,6 +19,7 @@ export {
 export { newId } from "./new-id.ts";
 export { ScheduleLoop } from "./schedule-loop.ts";
 export {
+  checkInput,
   startSchedule,
   type Schedule,
   type ScheduledRun,

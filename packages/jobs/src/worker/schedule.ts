@@ -4,7 +4,7 @@ import type { CallOptions, Known, ClientOf, Link } from "@synod/calls/internal";
 import { requireText } from "@synod/machines/internal";
 import { jobLimits } from "../limits.ts";
 import { encodeData } from "../machine/job-data.ts";
-import { encodeRule } from "../machine/rules.ts";
+import { encodeRule, nextTime } from "../machine/rules.ts";
 import type { schedules } from "../machine/schedules.ts";
 import { closeDeadlineOf, reporterOf, requireDone, requireFunction, type CloseOptions } from "./handlers.ts";
 import { ScheduleLoop } from "./schedule-loop.ts";
@@ -42,10 +42,17 @@ export interface ScheduledRun {
 
 type Scheduled = Pick<ScheduledRun, "scheduledAt">;
 
+/** The key of a method by which a workflow refuses an input that its schema does not accept. */
+export const checkInput = Symbol("checkInput");
+
 /** A function, or a workflow whose input is `{ ...input, scheduledAt }`. @typeParam Input the input of that workflow */
 export type ScheduleHandler<Input = never> =
   | ((run: ScheduledRun) => unknown)
-  | { readonly name: string; readonly start: (input: Input) => unknown };
+  | {
+      readonly name: string;
+      readonly start: (input: Input) => unknown;
+      readonly [checkInput]?: (input: object) => unknown;
+    };
 
 /** The option `input` that makes, together with `scheduledAt`, the input of a workflow. */
 export type ScheduleInput<Input> = [Input] extends [never]
@@ -97,7 +104,11 @@ export async function startSchedule(
   const rule = encodeRule({ cron, timeZone, everyMs });
   const remove = async (removing?: CallOptions): Promise<void> => void (await client.remove(name, removing));
   if (typeof handler !== "function") {
-    await client.define({ name, rule, workflow: handler.name, input: encodeInput(input) }, call);
+    const definition = { name, rule, workflow: handler.name, input: encodeInput(input) };
+    const checking = handler[checkInput]?.({ ...input, scheduledAt: new Date(nextTime(rule, Date.now())) });
+    // Only an asynchronous schema is awaited, so that the last call counts.
+    if (checking instanceof Promise) await checking;
+    await client.define(definition, call);
     const close = async (closing?: CloseOptions): Promise<void> => void closeDeadlineOf(closing);
     return { close, remove, [Symbol.asyncDispose]: () => close() };
   }

@@ -12,7 +12,8 @@ import {
 } from "@synod/calls/internal";
 import type { CallOptions, QueryOptions, Known, ClientOf } from "@synod/calls/internal";
 import { decodeData } from "@synod/jobs/internal";
-import { closeDeadlineOf, newId, reporterOf, requireFunction, type CloseOptions } from "@synod/jobs/internal/worker";
+import { checkInput, closeDeadlineOf, newId, reporterOf, requireFunction } from "@synod/jobs/internal/worker";
+import type { CloseOptions } from "@synod/jobs/internal/worker";
 import { requireText, requireWhole, type StandardSchema } from "@synod/machines/internal";
 import { partsOfKey } from "../machine/history.ts";
 import type { HistoryEntry, OpenStep, RunName, RunState, StepKind } from "../machine/history.ts";
@@ -258,6 +259,12 @@ export class Workflow<
       return parts.kind === "step" && parts.name === step && error === undefined;
     });
     return last && valueOf(last);
+  }
+
+  /** @hidden For a schedule, whose runs would otherwise all be paused. @throws InvalidInput */
+  [checkInput](input: object): unknown {
+    const schema = this.#definition?.input;
+    return schema && check(schema, encodeValue("the input of a run", input), `the workflow ${this.name}`);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
