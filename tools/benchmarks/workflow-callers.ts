@@ -73,6 +73,8 @@ const service = await (target.system === "Synod" ? inSynod(target.client) : inDb
 await load(service, callers, 5);
 const before = usedSeconds();
 const runsPerCoreSecond = (await load(service, callers, 8)).length / (usedSeconds() - before);
+// The servers first finish writing what that load has left.
+await load(service, 1, 4);
 const figures: Figures = { runsPerCoreSecond, aloneMs: median(await load(service, 1, 2)) };
 await service.close();
 console.log(JSON.stringify(figures));
