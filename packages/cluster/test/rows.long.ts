@@ -124,3 +124,18 @@ test("a cluster without machines has no file of rows", async () => {
   await cluster.close();
   expect(rowFiles(data, "*", "*")).toEqual([]);
 });
+
+test("nodes that restart in turn catch up from the log, and copy no rows", async () => {
+  await using cluster = await start(newFolder(), []);
+  let count = 0;
+  const addMore = (more: number) => add(cluster, count, (count += more));
+  await addMore(400);
+  for (const node of [1, 2, 3, 1, 2, 3]) {
+    await cluster.kill(node);
+    await addMore(2);
+    await cluster.restart(node);
+    await caughtUp(cluster);
+    expect(await learners(cluster)).toMatchObject(Array(3).fill({ snapshotsInstalled: 0, snapshotLacksRows: true }));
+  }
+  await expectDocuments(cluster, count);
+});

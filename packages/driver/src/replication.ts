@@ -128,6 +128,7 @@ export class Replication<Message, Entry> implements Consumer<Message, Entry, Rep
       learner.installed(newest, out, this.#membershipBytes);
       // This message may have been lost in the last restart, so the acceptors get it again.
       if (covered !== undefined) learner.snapshotted(covered.slot, out, covered.memberships);
+      else learner.restored?.(newest, out);
       learner.needsLog?.(neededLogBytes(this.#snapshots.latest()?.sizeBytes ?? 0), out);
     });
     return newest;

@@ -114,6 +114,8 @@ export class Acceptor implements RoleMachine<Message, Entry, Delivery> {
         return this.#keeper.trim(from, message, out);
       case "KeepLog":
         return this.#keeper.keep(from, message.sizeBytes);
+      case "Restored":
+        return this.#keeper.restored(from, message.slot);
       default:
         return;
     }

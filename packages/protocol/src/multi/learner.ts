@@ -48,7 +48,9 @@ export class Learner
   #commit: { readonly ballot: Ballot; readonly through: Slot } = { ballot: noBallot, through: 0 };
   /** All slots up to this one are chosen, as far as any role knows. */
   #known: Slot = 0;
-  /** The host's newest durable snapshot. */
+  /** The slot of the snapshot from which the host has started. */
+  #restored: Slot = 0;
+  /** The newest durable snapshot up to which the log may be dropped. */
   #snapshot: { readonly slot: Slot; readonly memberships: Uint8Array } = { slot: 0, memberships: unchanged };
   #reads: ReadAt[] = [];
   /** The lowest slot that any of these reads waits for. */
@@ -183,6 +185,11 @@ export class Learner
     for (const node of new Set([...mains, this.#node])) {
       out.send.push({ to: addressOf("acceptor", node), message: { kind: "Trim", slot, memberships } });
     }
+  }
+
+  restored(slot: Slot, out: Output): void {
+    this.#restored = slot;
+    out.send.push({ to: addressOf("acceptor", this.#node), message: { kind: "Restored", slot } });
   }
 
   /** Only a separate node can afford a longer log, because it keeps older values on its disk alone. */
@@ -335,6 +342,8 @@ export class Learner
     const to = addressOf("acceptor", this.#node);
     if (from !== to && roleOf(from) !== "proposer") return;
     if (this.#snapshot.slot >= first) out.send.push({ to, message: { kind: "Trim", ...this.#snapshot } });
+    // A leader asks only for slots that the log has dropped already.
+    else if (this.#restored >= first && from !== to) this.restored(this.#restored, out);
     else if (this.#delivered >= first) out.deliver.push({ kind: "snapshot" });
   }
 

@@ -38,6 +38,7 @@
  *                            learner  -> acceptors    : Trim              its snapshot covers everything up to here
  *                            leader   -> learner      : CatchUp           likewise, when members change and it is missing
  *                            learner  -> own acceptor : KeepLog           its next snapshot is due only after a long log
+ *                            learner  -> own acceptor : Restored          it has started from a snapshot; the log is to stay
  */
 import type { Ballot } from "../ballot.ts";
 import type { Value } from "../value.ts";
@@ -161,6 +162,12 @@ interface KeepLog {
   readonly sizeBytes: number;
 }
 
+/** A learner has started from a durable snapshot of `slot`. Unlike a Trim, this drops no log. It never leaves a node. */
+interface Restored {
+  readonly kind: "Restored";
+  readonly slot: Slot;
+}
+
 /** A confirmed read. The learner must answer it from a state that includes `slot`. */
 export interface ReadAt {
   readonly kind: "ReadAt";
@@ -209,7 +216,8 @@ export type Message =
   | ClockReading
   | Learned
   | ReadIndex
-  | KeepLog;
+  | KeepLog
+  | Restored;
 
 /**
  * What goes to stable storage: a promise, as a Prepare whose `from` is the first slot that the acceptor does not know
@@ -242,4 +250,5 @@ export const layout = layouts<Message>({
   Learned: { slot: "integer", value: "bytes" },
   ReadIndex: { ballot: "integer", commitPoint: "integer", node: "integer", query: "bytes" },
   KeepLog: { sizeBytes: "integer" },
+  Restored: { slot: "integer" },
 });

@@ -109,6 +109,8 @@ export interface ReplicatedLearner<Message, Entry, Delivery> {
   refused(): void;
   /** The host has a durable snapshot of everything up to `slot`, so the log before it may be dropped. */
   snapshotted(slot: Slot, out: Output<Message, Entry, Delivery>, memberships: Uint8Array): void;
+  /** The host has started from its durable snapshot of `slot`, but the log before it is to stay. */
+  restored?(slot: Slot, out: Output<Message, Entry, Delivery>): void;
   /** The host expects its next snapshot before the log has this size; 0 if its disk has no room for one. */
   needsLog?(sizeBytes: number, out: Output<Message, Entry, Delivery>): void;
   /** The host's state is wrong. The learner fetches the snapshot of a node, if that is of a slot after `after`. */

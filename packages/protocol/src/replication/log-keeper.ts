@@ -177,6 +177,11 @@ export class LogKeeper<T extends Trim = Trim> {
     }
   }
 
+  /** The learner of this node has a durable snapshot of this slot. The log stays, for other nodes that are behind. */
+  restored(from: Address, slot: Slot): void {
+    if (from === this.#ownLearner) this.#ownSnapshot = Math.max(this.#ownSnapshot, slot);
+  }
+
   /** The learner of this node needs a log of up to this size, to restart without the snapshot of another node. */
   keep(from: Address, sizeBytes: number): void {
     if (from === this.#ownLearner) this.#neededBytes = sizeBytes;
