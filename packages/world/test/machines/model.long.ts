@@ -49,7 +49,7 @@ function withTurns(change: (turn: Turn, count: number) => Turn): Partial<Hosting
 test.for<[string, Parameters<typeof withTurns>[0], string]>([
   [
     "forgets its machines",
-    (turn, count) => (count < 20 ? turn : { ...turn, isFresh: count === 20, place: undefined }),
+    (turn, count) => (count < 8 ? turn : { ...turn, isFresh: count === 8, place: undefined }),
     "versions",
   ],
   ["runs a request twice", (turn) => ({ ...turn, requests: [...turn.requests, ...turn.requests] }), "once"],

@@ -252,6 +252,7 @@ export class MultiWatcher extends LeaderWatcher<multi.Message, multi.Entry, mult
       case "Chosen":
       case "SnapshotPart":
       case "Trim":
+      case "Restored":
       case "Response":
         return this.#catchUp.says(from, message);
       default:

@@ -11,6 +11,7 @@ export interface ToldValues {
 
 type Chosen = ToldValues & { readonly kind: "Chosen"; readonly trimmedThrough: number };
 type Trim = { readonly kind: "Trim"; readonly slot: number };
+type Restored = { readonly kind: "Restored"; readonly slot: number };
 
 export interface CatchUpWatchOptions {
   readonly checkers: {
@@ -47,7 +48,7 @@ export class CatchUpWatch {
   }
 
   /** A learner sends a message, or an acceptor sends one to a learner. */
-  says(from: Address, message: Chosen | SnapshotPart | Trim | Response): void {
+  says(from: Address, message: Chosen | SnapshotPart | Trim | Restored | Response): void {
     const { checkers, saysChosen, survivingSnapshot } = this.#options;
     const node = nodeOf(from);
     switch (message.kind) {
@@ -57,6 +58,7 @@ export class CatchUpWatch {
       case "SnapshotPart":
         return checkers.consensus.claims(showAddress(from), message.slot);
       case "Trim":
+      case "Restored":
         checkers.consensus.claims(showAddress(from), message.slot);
         return checkers.snapshots.saysDurable(node, message.slot, () => survivingSnapshot(node));
       case "Response":
