@@ -72,6 +72,7 @@ test("a run that would add rows without end is paused at the reserve, and goes o
     "late",
     async (run) => {
       await run.waitFor("go");
+      await run.call(shop).drop("none");
       return (await run.start(child)).result();
     },
     quiet,
@@ -92,7 +93,8 @@ test("a run that would add rows without end is paused at the reserve, and goes o
   for (let count = 0; count < 4; count++) await late.signal("a", "unused", "x".repeat(250_000));
   await late.signal("a", "go");
   await cluster.advance(0);
-  expect(await late.get("a")).toMatchObject(paused);
+  // A call that adds no rows still goes through.
+  expect(await late.get("a")).toMatchObject({ ...paused, steps: { length: 2 } });
   for (let id = 0; id < 10; id++) await cluster.clientOf(shop).drop(String(id));
   await cluster.advance(hourMs);
   expect([await notes.result("a"), await late.result("a")]).toEqual([undefined, "done"]);

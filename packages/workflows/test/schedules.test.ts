@@ -28,9 +28,12 @@ describe("the schedule of a workflow", () => {
     expect(bills).toEqual(["acme 1", "apex 2"]);
   });
 
-  test("is refused with an input that the workflow's schema refuses", async () => {
+  test.each([
+    ["schema", z.int().positive()],
+    ["asynchronous schema", z.int().refine(async (cents) => cents > 0)],
+  ])("is refused with an input that the workflow's %s refuses", async (_, cents) => {
     await using cluster = testCluster({ now: 0 });
-    const input = z.object({ cents: z.int().positive(), scheduledAt: z.date() });
+    const input = z.object({ cents, scheduledAt: z.date() });
     const flow = cluster.workflow("billing", (_, { cents }) => cents, { input });
     await cluster.schedule("monthly", { ...hourly, input: { cents: 5 } }, flow);
     await expect(cluster.schedule("monthly", { ...hourly, input: { cents: -5 } }, flow)).rejects.toThrow(InvalidInput);

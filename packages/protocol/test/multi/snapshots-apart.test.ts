@@ -7,7 +7,7 @@ import { addressOf, isMembershipValue, limits, nodeOf, unchanged } from "../../s
 import * as cheap from "../../src/cheap/index.ts";
 import { Acceptor, configurationOf, Learner, Proposer } from "../../src/multi/index.ts";
 import { Script } from "./script.ts";
-import { accept, acceptor, learner, proposer, sent, step, tick, turn, value } from "./stage.ts";
+import { accept, acceptor, heartbeat, learner, proposer, sent, sentKind, step, tick, turn, value } from "./stage.ts";
 
 const random = (node: number) => () => 0.15 * node;
 const reconfigure = (add: number, remove: number) => ({ kind: "Reconfigure", sequence: 7, add, remove }) as const;
@@ -160,4 +160,27 @@ test.each([
   for (const node of [1, 3]) step(role, learner(node), { kind: "Trim", slot: snapshotSlot, memberships: unchanged });
   tick(role);
   expect(role.status()).toMatchObject({ trimmedThrough });
+});
+
+test.each([
+  ["its own learner", 2, 0],
+  ["the learner of another node", 3, 3],
+])("after a restart, an acceptor hears of the snapshot of %s, and keeps its log", (_, node, missingThrough) => {
+  const role = new Acceptor(configurationOf(3), 2);
+  role.restore({ kind: "Trim", slot: 3, memberships: unchanged });
+  step(role, learner(node), { kind: "Restored", slot: 5 });
+  expect(sentKind(step(role, proposer(1), heartbeat(1, 3)), "HeartbeatAck")).toMatchObject([{ missingThrough }]);
+  expect(role.status()).toMatchObject({ trimmedThrough: 3 });
+});
+
+test("a restored learner writes a new snapshot for slots that its acceptor lacks, but not for a leader's question", () => {
+  const role = new Learner(configurationOf(3), 2);
+  const restored = { to: acceptor(2), message: { kind: "Restored", slot: 5 } };
+  turn((out) => role.installed(5, out, unchanged));
+  expect(sent(turn((out) => role.restored(5, out)))).toEqual([restored]);
+  expect(step(role, proposer(1), { kind: "CatchUp", from: 3 })).toMatchObject({ send: [restored], deliver: [] });
+  expect(step(role, acceptor(2), { kind: "CatchUp", from: 4 })).toMatchObject({
+    send: [],
+    deliver: [{ kind: "snapshot" }],
+  });
 });
