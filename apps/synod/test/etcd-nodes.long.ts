@@ -20,18 +20,27 @@ test("over slow connections, neither values of 1 MB nor those of a thousand call
   // Each of the three values goes to two nodes.
   expect(await sentBytes()).toBeLessThan(2 * 6_000_000);
 
-  // A node that reads has received the large values.
-  for (const member of members)
-    await expect.poll(() => member.post("kv/range", { key: "YQ==" })).toHaveProperty("header");
-  const before = await sentBytes();
   const value = Buffer.alloc(2000).toString("base64");
-  const write = async (member: Member): Promise<void> => {
-    for (let times = 0; times < 2; times++)
-      expect(await member.post("kv/put", { key: "bA==", value })).toHaveProperty("header");
+  const writeTwice = async (member: Member): Promise<Answer[]> => [
+    await member.post("kv/put", { key: "bA==", value }),
+    await member.post("kv/put", { key: "bA==", value }),
+  ];
+  // On a busy machine, the relays may stand still until an election. A new leader must get values again, so that round does not count.
+  const round = async () => {
+    // A node that reads has received the earlier values.
+    for (const member of members)
+      await expect.poll(() => member.post("kv/range", { key: "YQ==" })).toHaveProperty("header");
+    const [before, elections] = await Promise.all([sentBytes(), members[0].elections()]);
+    const answers = await Promise.all(
+      members.flatMap((member) => Array.from({ length: 334 }, () => writeTwice(member))),
+    );
+    const sizeBytes = (await sentBytes()) - before;
+    return (await members[0].elections()) === elections && { answers: answers.flat(), sizeBytes };
   };
-  await Promise.all(members.flatMap((member) => Array.from({ length: 334 }, () => write(member))));
+  const { answers, sizeBytes } = await vi.waitUntil(round, 160_000);
+  expect(answers.filter((answer) => !("header" in answer))).toEqual([]);
   // Each of the 4 MB goes to two nodes, and two thirds of them to the leader first.
-  expect((await sentBytes()) - before).toBeLessThan(1.5 * (8_000_000 + 2_700_000));
+  expect(sizeBytes).toBeLessThan(1.5 * (8_000_000 + 2_700_000));
 });
 
 test("one stream keeps 10,000 leases of 10 s alive for a user, with nodes 5 ms apart", async () => {

@@ -64,6 +64,11 @@ export class Member {
     return Number(/"stale_read"\S* (\d+)/.exec(page)?.[1]);
   }
 
+  async elections(): Promise<number> {
+    const page = await text(this.#session.request({ ":path": "/metrics" }));
+    return Number(/^etcd_server_leader_changes_seen_total\S* (\d+)/m.exec(page)?.[1]);
+  }
+
   async bytesToNodes(): Promise<number> {
     const page = await text(this.#session.request({ ":path": "/metrics" }));
     const counts = page.matchAll(/^etcd_network_peer_sent_bytes_total\S* (\d+)/gm);

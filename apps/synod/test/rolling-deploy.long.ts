@@ -94,11 +94,12 @@ test("a rolling deploy fails no call, and no call is run by older code", { timeo
   await deploy("broken", [0, 1]);
   await using cluster = await connect({ endpoints: peers, tls: keysFromSecret(secret), deadlineMs: patiently.timeout });
   const leaderships = async (): Promise<number> =>
-    (await cluster.status()).roles.reduce((sum, { report }) => sum + Number(report?.status["leaderships"] ?? 0), 0);
+    Math.max(...(await cluster.status()).roles.map(({ report }) => Number(report?.status["leaderships"] ?? 0)));
   const before = await leaderships();
   await goOn(30);
-  // On a busy machine, there may be an election.
-  expect((await leaderships()) - before).toBeLessThanOrEqual(4);
+  // The lead does not pass to and fro with the calls. But each of the two broken nodes may still try its migration and hand
+  // back, and on a busy machine there may be an election.
+  expect((await leaderships()) - before).toBeLessThanOrEqual(2 * 2 + 1);
   await Promise.any([0, 1].map(async (peer) => running.get(peer)?.noticed(/migrate failed: a typo/)));
   await deploy("extended", [0]);
   await Promise.all([0, 1, 2].map(stop));
