@@ -43,12 +43,19 @@ export type {
 export type { AddedJob } from "@synod/machines/internal";
 export type { CompletedJob, JobInfo, JobListOptions, JobState } from "@synod/jobs/internal/worker";
 export type { Job, JobCounts, DeadLetter, Schedule, ScheduledRun, ScheduleOptions } from "@synod/jobs/internal/worker";
-export type { JobOptions } from "@synod/machines/internal";
+export type { FlowOptions, JobOptions, NewRunOptions } from "@synod/machines/internal";
 
 // Workflows
 export type { Run, RunStatus, SignalSchemas, StartedRun, StartOptions } from "@synod/workflows/internal/worker";
 export type { RunState, RunSummary } from "@synod/workflows/internal";
-export type { CancelOptions, StepAttempt, StepOptions, StepStatus } from "@synod/workflows/internal/worker";
+export type {
+  CancelOptions,
+  EventOptions,
+  RunEvent,
+  StepAttempt,
+  StepOptions,
+  StepStatus,
+} from "@synod/workflows/internal/worker";
 export type { ScheduleHandler } from "@synod/jobs/internal/worker";
 export type { StepKind } from "@synod/workflows/internal";
 export type { RunListOptions, Workflow, WorkflowOf, WorkflowOptions } from "@synod/workflows/internal/worker";

@@ -1,7 +1,7 @@
 /** What executors must know about the machines of queues and schedules. */
 import { QueueFull, textOf, type BuiltInMachine, type FailedTimer } from "@synod/machines/internal";
 import { noLimit } from "@synod/values/internal";
-import { boundedFigures } from "./machine/bounded-figures.ts";
+import { boundedFigures, maxNamed } from "./machine/bounded-figures.ts";
 import { encodeData } from "./machine/job-data.ts";
 import { summaryOf, type QueueSummary } from "./machine/job-lists.ts";
 import { jobLimits } from "./limits.ts";
@@ -12,12 +12,14 @@ import { newJob, timerQueueOf } from "./machine/new-job.ts";
 import { queues } from "./machine/queues.ts";
 import { defineSchedules, type ScheduledWorkflows, type ScheduleTables } from "./machine/schedules.ts";
 import { unservedSchedules, type UnservedSchedule, type WorkflowLoad } from "./machine/unserved-schedules.ts";
+import { limiterSummaries, type LimiterSummary } from "./tasks/limiters.ts";
 
 /** A queue whose next job has waited this long is in trouble. */
 const slowMs = 60_000;
 
 export interface QueueFigures {
   readonly queues: readonly QueueSummary[];
+  readonly limiters: readonly LimiterSummary[];
 }
 
 export const builtInQueues: BuiltInMachine<QueueFigures> = {
@@ -32,7 +34,7 @@ export const builtInQueues: BuiltInMachine<QueueFigures> = {
   }),
   newWork: new Set(["add", "configure"]),
   conversion: queueConversion,
-  dispensableTables: ["options", "leases", "isolated"],
+  dispensableTables: ["options", "leases", "isolated", "limiters", "refills"],
   quotaError: QueueFull,
   figures,
   keepFailedTimer,
@@ -71,7 +73,8 @@ function keepFailedTimer({ machine, id, command, input, failure }: FailedTimer) 
 
 function figures(tables: QueueTables | undefined, nowMs: number): QueueFigures {
   const all = tables === undefined ? [] : Array.from(tables.lines.rows(), (line) => summaryOf(tables, line, nowMs));
-  return { queues: boundedFigures(all, isInTrouble, addQueues) };
+  const limiters = tables === undefined ? [] : limiterSummaries(tables, maxNamed);
+  return { queues: boundedFigures(all, isInTrouble, addQueues), limiters };
 }
 
 function isInTrouble({ dead, oldestWaitingMs = 0 }: QueueSummary): boolean {

@@ -11,6 +11,8 @@ export { encodeRule, nextTime, type Rule } from "./machine/rules.ts";
 export { schedules, type ScheduledWorkflows, type ScheduleSummary } from "./machine/schedules.ts";
 export { countInLine, setFirstAlarm } from "./migrations/lines.ts";
 export { Leases, type Lease, type LeaseName, type Worker } from "./tasks/leases.ts";
+export { Limiters, type TicketName } from "./tasks/limiters.ts";
 export { Line, lines, newLine, type LineRow } from "./tasks/line.ts";
 export { backoffAfter, byStage, newTask, taskColumns, type Task } from "./tasks/task.ts";
+export { awaitedLimitOf, hasRate, ticketColumns, ticketOf, type AwaitedLimit, type Ticket } from "./tasks/ticket.ts";
 export { checkLease, work, type Assignment, type TakenTask, type WorkerReport } from "./tasks/work.ts";

@@ -7,6 +7,8 @@ export const jobLimits = {
   /** Characters of the error that a dead letter keeps. */
   errorLength: 500,
   dataBytes: 512 * 1024,
+  /** Characters of what continues a trace. */
+  traceLength: 64,
   /** Queues that have jobs. */
   queues: 10_000,
   /** Characters of the rule of a schedule. */

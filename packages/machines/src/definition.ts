@@ -1,6 +1,6 @@
 /** `defineMachine`: a state machine as plain functions, from which the types of its client are inferred. */
 import type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./inferred.ts";
-import type { AddedJob, NewJobOptions } from "./job-options.ts";
+import type { AddedJob, NewJobOptions, NewRunOptions } from "./job-options.ts";
 import { registerDefinition } from "./registry.ts";
 import type { StandardSchema } from "./standard-schema.ts";
 import { faultOfTables } from "./table.ts";
@@ -32,10 +32,7 @@ export interface CommandContext<Timers extends string | object = string> extends
   readonly machine: <Other extends MachineDefinition>(other: Other) => CommandsOf<Other>;
   /** `workflow("checkout").start(input, { id })` starts a run. `signal` returns false if the run has ended. */
   readonly workflow: <Input>(name: string) => {
-    readonly start: (
-      input: Input,
-      options?: { readonly id?: string | undefined },
-    ) => { readonly id: string; readonly isDuplicate: boolean };
+    readonly start: (input: Input, options?: NewRunOptions) => { readonly id: string; readonly isDuplicate: boolean };
     readonly signal: (id: string, name: string, value?: unknown) => boolean;
   };
 }

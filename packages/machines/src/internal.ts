@@ -56,7 +56,7 @@ export {
   StepTimeout,
 } from "./errors.ts";
 export type { AnswerOf, InputOf, NamesOf, SchemaOf } from "./inferred.ts";
-export type { AddedJob, JobOptions, NewJobOptions } from "./job-options.ts";
+export type { AddedJob, FlowOptions, JobOptions, NewJobOptions, NewRunOptions } from "./job-options.ts";
 export { jsonMachine, type JsonMachineOptions } from "./json/json-machine.ts";
 export { encodeJson, readJson } from "./json/json-text.ts";
 export { decodeState, encodeState } from "./json/state-text.ts";

@@ -20,10 +20,12 @@ const builtInWorkflows: BuiltInMachine<BuiltInFigures> = {
   definition: workflows,
   context: ({ call, newId }) => ({
     workflow: (workflow) => ({
-      start(value, { id = newId(), ...unknown } = {}) {
-        for (const name in unknown) throw new TypeError(`start: there is no option ${name}; expected id`);
+      start(value, { id = newId(), tags, concurrency, rate, priority, ...unknown } = {}) {
+        for (const name in unknown)
+          throw new TypeError(`start: there is no option ${name}; expected id, tags, concurrency, rate or priority`);
         const input = encodeValue("the input of a run", value);
-        return { id, isDuplicate: call(workflows, "startRun", { workflow, id, input }) === false };
+        const request = { workflow, id, input, tags, concurrency, rate, priority };
+        return { id, isDuplicate: call(workflows, "startRun", request) === false };
       },
       signal: (id, name, value) => call(workflows, "signal", { workflow, id, name, value: encodeSignal(name, value) }),
     }),

@@ -6,7 +6,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { answering, commonFlags, described, firstOf, limitFlag, maxCompared, requireName, word } from "./answering.ts";
 import type { Asking } from "./answering.ts";
-import { fields, moreLines, shortData, showData, showDuration, table } from "./text.ts";
+import { fields, moreLines, shortData, showData, showDuration, showLimit, table } from "./text.ts";
 
 /** Those that need an operator come first. */
 const states = ["dead", "active", "waiting", "delayed"] as const;
@@ -54,7 +54,9 @@ const show = Command.make(
   jobWords,
   answering(async (asking, name) => {
     const job = await jobOf(asking, name);
-    return { lines: fields(job.state === "completed" ? { ...job } : { ...job, data: showData(job.data) }), data: job };
+    if (job.state === "completed") return { lines: fields({ ...job }), data: job };
+    const { limit, ...rest } = job;
+    return { lines: fields({ ...rest, data: showData(job.data), "waits for": limit && showLimit(limit) }), data: job };
   }),
 ).pipe(described("prints a job with its data and error"));
 

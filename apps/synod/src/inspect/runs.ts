@@ -58,7 +58,7 @@ const show = Command.make(
     const run = await runOf(asking, name);
     return { lines: showRun(name.workflow, run, asking.commandLine), data: run };
   }),
-).pipe(described("prints the steps of a run with attempts and errors, and what it waits for"));
+).pipe(described("prints the steps of a run with results and errors, and what it waits for"));
 
 const signal = Command.make(
   "signal",
@@ -100,7 +100,7 @@ const cancel = Command.make(
     if (endedAt !== undefined) throw new Error(`the run ${id} is ${state}; only a run under way can be cancelled`);
     throw new Error(`the run ${id} is already being cancelled; --force ends it without its clean-up`);
   }),
-).pipe(described("cancels a run and its children", "They end when an instance has run their catch and finally"));
+).pipe(described("cancels a run and its descendants", "They end when an instance has run their catch and finally"));
 
 const retry = Command.make(
   "retry",

@@ -1,4 +1,5 @@
 /** Tables, values and times for a terminal. Users' text passes through here, so that it cannot contain control characters. */
+import type { AwaitedLimit } from "@synod/jobs/internal";
 import { visible } from "@synod/calls/internal";
 import { shellWord } from "@synod/cli/output";
 import { toReadableJson } from "@synod/client/internal";
@@ -74,4 +75,8 @@ export function commandLinesWith({ token, ...flags }: Readonly<Record<string, st
 
 export function moreLines(hasMore: boolean): readonly string[] {
   return hasMore ? ["(there are more; choose a --state, or a higher --limit)"] : [];
+}
+
+export function showLimit({ kind, key }: AwaitedLimit): string {
+  return kind === "key" ? `earlier jobs with the key ${key}` : `the ${kind} of ${key}`;
 }

@@ -23,6 +23,8 @@ export interface Link {
   readonly leaseMs?: number | undefined;
   /** Replaces the time for which a clean-up waits for aborted steps, where no clock moves by itself. */
   readonly abortMs?: number | undefined;
+  /** Replaces the time for which emitted values are collected, for the same reason. */
+  readonly paceMs?: number | undefined;
   /** Calls back after the work that is ready now, so that one command reports all jobs that end together. */
   readonly soon: (run: () => void) => void;
 }

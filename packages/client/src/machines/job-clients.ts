@@ -16,7 +16,7 @@ export interface JobConnection extends Pick<Connection, "time" | "generation" | 
   readonly session: { stayAtLeader(): Link["session"] };
 }
 
-type Overrides = Partial<Pick<Link, "leaseMs" | "abortMs" | "soon" | "keepAlive">>;
+type Overrides = Partial<Pick<Link, "leaseMs" | "abortMs" | "paceMs" | "soon" | "keepAlive">>;
 
 /** After their last steps, a cluster that closes waits this long for its runs to be handed over. Otherwise their leases expire. */
 const handOverMs = 1000;

@@ -94,7 +94,7 @@ export class TestCluster implements AsyncDisposable {
       this.#hasWork = true;
       setImmediate(run);
     };
-    this.#jobs = new JobClients(this.#machines, () => connection, { leaseMs, abortMs: 0, soon });
+    this.#jobs = new JobClients(this.#machines, () => connection, { leaseMs, abortMs: 0, paceMs: 0, soon });
   }
 
   /** The `now` of commands and queries. Only `advance` changes it. */

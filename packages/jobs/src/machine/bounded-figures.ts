@@ -1,7 +1,7 @@
 /** Keeps the figures for operators from growing with the number of names. */
 
 /** This many summaries keep their names. The others are added up under the empty name. */
-const maxNamed = 100;
+export const maxNamed = 100;
 
 /** Names those in trouble first. Otherwise it keeps the order, because a ranking by size would begin new series all the time. */
 export function boundedFigures<Summary extends { readonly name: string }>(

@@ -1,8 +1,10 @@
-/** The tables of the queues, and what a job does in its line. It is blocked while an earlier one with its key is neither completed nor dead. */
+/** The tables of the queues, and what a job does in its line. It has the permit of its key until it is completed or dead, and others for one attempt. */
 import { builtInTables, table, withColumns, type TablesOf } from "@synod/machines/internal";
-import { Leases, leaseTables } from "../tasks/leases.ts";
+import { leaseTables, type Lease, type Leases } from "../tasks/leases.ts";
+import { limiterTables, type Limiters } from "../tasks/limiters.ts";
 import { Line, lines, type LineContext } from "../tasks/line.ts";
 import { backoffAfter, byStage, taskColumns, type Task } from "../tasks/task.ts";
+import { hasRate, keyOf, ticketColumns, type Ticket } from "../tasks/ticket.ts";
 import type { TakenTask } from "../tasks/work.ts";
 import { contentBytes, contentOf, contents, storeContent, type JobContent, type WithContent } from "./job-content.ts";
 import { defaultJobSettings, type JobSettings } from "./new-job.ts";
@@ -14,18 +16,8 @@ export interface StoredJob extends Task, WithContent {
   keepIdMs?: number;
   /** Why its last attempt has failed. */
   error?: string | undefined;
-  /** Only for a job with a key: its turn among those with that key, and when its delay ends. */
-  key?: string | undefined;
-  turn?: number;
+  /** When its delay ends, if it has had to wait for its key. */
   dueAt?: number;
-}
-
-/** A job with a key that is neither completed nor dead. */
-export interface Turn {
-  readonly queue: string;
-  readonly key: string;
-  readonly turn: number;
-  readonly id: string;
 }
 
 export const queueTables = builtInTables({
@@ -37,25 +29,33 @@ export const queueTables = builtInTables({
     "backoffMs",
     "keepIdMs",
     "error",
-    "key",
-    "turn",
-    "dueAt",
     "apartBytes",
+    ...ticketColumns,
+    "dueAt",
+    "trace",
   ]),
   contents,
   lines,
-  turns: table<Turn>()({ key: ["queue", "key", "turn"] }),
   options: table<Partial<JobSettings> & { readonly queue: string }>()({ key: "queue" }),
   ...leaseTables,
+  ...limiterTables,
 });
 
 export type QueueTables = TablesOf<typeof queueTables>;
 
-export interface TakenJob extends TakenTask, Readonly<Pick<StoredJob, "data" | "output" | "attempt">> {}
+export interface TakenJob extends TakenTask, Readonly<Pick<StoredJob, "data" | "output" | "attempt" | "trace">> {}
+
+/** The command that has opened a queue. */
+export interface JobHost {
+  readonly tables: QueueTables;
+  readonly context: LineContext;
+  readonly leases: Leases;
+  readonly limiters: Limiters;
+}
 
 export function sizeOf(job: Readonly<StoredJob>): number {
-  const { id, error = "", key = "" } = job;
-  return id.length + contentBytes(job) + error.length + key.length;
+  const { id, error = "" } = job;
+  return id.length + contentBytes(job) + error.length + (keyOf(job)?.length ?? 0);
 }
 
 export class JobLine extends Line<StoredJob, TakenJob> {
@@ -64,24 +64,10 @@ export class JobLine extends Line<StoredJob, TakenJob> {
   readonly #tables: QueueTables;
   readonly #context: LineContext;
 
-  constructor(tables: QueueTables, name: string, context: LineContext, leases = new Leases(tables, context)) {
-    super(name, { tasks: tables.jobs, lines: tables.lines, leases, context });
+  constructor({ tables, context, leases, limiters }: JobHost, name: string) {
+    super(name, { tasks: tables.jobs, lines: tables.lines, leases, limiters, context });
     this.#tables = tables;
     this.#context = context;
-  }
-
-  /** Runs `change`, and stores what it has done. */
-  static with<Result>(
-    tables: QueueTables,
-    name: string,
-    context: LineContext,
-    change: (line: JobLine) => Result,
-  ): Result {
-    const line = new JobLine(tables, name, context);
-    const result = change(line);
-    line.save();
-    line.leases.save();
-    return result;
   }
 
   override add(job: StoredJob): void {
@@ -92,21 +78,41 @@ export class JobLine extends Line<StoredJob, TakenJob> {
 
   /** Puts a job behind the others with its key. */
   join(job: StoredJob, dueAt: number): void {
-    const { queue, id, key } = job;
-    if (key === undefined) return this.enqueue(job, dueAt);
-    const isFirst = this.#firstWith(key) === undefined;
-    if (isFirst) this.enqueue(job, dueAt);
-    else this.move(job, "blocked");
-    job.turn = job.place;
-    job.dueAt = dueAt;
-    this.#tables.turns.insert({ queue, key, turn: job.turn, id });
+    if (this.limiters.acquire(job, job, keyPermitsOf(job))) return this.enqueue(job, dueAt);
+    this.move(job, "blocked");
+    if (dueAt > this.#context.now) job.dueAt = dueAt;
+  }
+
+  /** A blocked job gets a permit. If it was lost, the result of its former worker still counts. @throws RangeError */
+  goOn(id: string, grant: (ticket: Ticket) => void): void {
+    const job = this.open(id);
+    if (job === undefined) throw new RangeError(`the queue ${this.row.name} has no job ${id} that waits for a permit`);
+    const { hold, dueAt = 0 } = job;
+    grant(job);
+    this.enqueue(job, dueAt);
+    job.hold = hold;
   }
 
   handOut(job: StoredJob): { readonly taken: TakenJob; readonly sizeBytes: number } {
-    const { id, attempt, hold } = job;
+    const { id, attempt, hold, trace } = job;
     const { data, output } = this.contentOf(job);
-    const taken = output === undefined ? { id, data, attempt, hold } : { id, data, attempt, hold, output };
+    const taken: { -readonly [Name in keyof TakenJob]: TakenJob[Name] } = { id, data, attempt, hold };
+    if (output !== undefined) taken.output = output;
+    if (trace !== undefined) taken.trace = trace;
+    if (hasRate(job)) taken.hasRate = true;
     return { taken, sizeBytes: sizeOf(job) };
+  }
+
+  /** A job that was lost goes on with the attempt that its rate has counted. */
+  override keep(job: StoredJob, lease: Lease): void {
+    if (job.stage !== "active") this.limiters.spend(job);
+    super.keep(job, lease);
+  }
+
+  /** It may have begun, so its rate counts the next attempt, too. */
+  override release(job: StoredJob): void {
+    this.limiters.spend(job);
+    super.release(job);
   }
 
   contentOf(job: StoredJob): Readonly<JobContent> {
@@ -118,7 +124,7 @@ export class JobLine extends Line<StoredJob, TakenJob> {
     storeContent(this.#tables, job, content);
   }
 
-  update(job: StoredJob, fields: Partial<Pick<StoredJob, "error" | "key">>): void {
+  update(job: StoredJob, fields: Partial<Pick<StoredJob, "error" | "limits">>): void {
     this.row.sizeBytes -= sizeOf(job);
     Object.assign(job, fields);
     this.row.sizeBytes += sizeOf(job);
@@ -129,9 +135,9 @@ export class JobLine extends Line<StoredJob, TakenJob> {
     if (keepIdMs === 0) return this.remove(job);
     this.clear(job);
     this.move(job, "completed", this.#context.now + keepIdMs);
-    this.#passTurn(job);
+    this.limiters.release(job);
     this.setContent(job, { data: "" });
-    this.update(job, { error: undefined, key: undefined });
+    this.update(job, { error: undefined, limits: undefined });
   }
 
   fail(job: StoredJob, error: string, isFinal = false): void {
@@ -139,9 +145,10 @@ export class JobLine extends Line<StoredJob, TakenJob> {
     const { attempt, attempts = defaultJobSettings.attempts, backoffMs = defaultJobSettings.backoffMs } = job;
     this.clear(job);
     this.update(job, { error });
-    if (attempt < attempts && !isFinal) return this.enqueue(job, now + backoffAfter(attempt, backoffMs, random));
-    this.move(job, "dead");
-    this.#passTurn(job);
+    const isDead = attempt >= attempts || isFinal;
+    this.limiters.release(job, isDead ? 0 : keyPermitsOf(job));
+    if (isDead) this.move(job, "dead");
+    else this.enqueue(job, now + backoffAfter(attempt, backoffMs, random));
   }
 
   /** Gives a dead job all its attempts again. */
@@ -155,7 +162,6 @@ export class JobLine extends Line<StoredJob, TakenJob> {
     super.remove(job);
     this.row.sizeBytes -= sizeOf(job);
     storeContent(this.#tables, job, { data: "" });
-    if (job.stage !== "dead") this.#passTurn(job);
   }
 
   protected endIfSpent(job: StoredJob): boolean {
@@ -168,16 +174,8 @@ export class JobLine extends Line<StoredJob, TakenJob> {
     this.remove(job);
     return 0;
   }
+}
 
-  #passTurn({ queue, key, turn = 0 }: StoredJob): void {
-    if (key === undefined) return;
-    this.#tables.turns.delete([queue, key, turn]);
-    const first = this.#firstWith(key);
-    const next = first === undefined ? undefined : this.open(first.id);
-    if (next?.stage === "blocked") this.enqueue(next, next.dueAt ?? 0);
-  }
-
-  #firstWith(key: string): Turn | undefined {
-    return this.#tables.turns.rows([this.row.name, key]).next().value;
-  }
+function keyPermitsOf(job: StoredJob): number {
+  return keyOf(job) === undefined ? 0 : 1;
 }

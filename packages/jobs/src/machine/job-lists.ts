@@ -3,6 +3,7 @@ import { pageByName, type NamePage } from "@synod/machines/internal";
 import { jobLimits } from "../limits.ts";
 import { newLine, type LineRow } from "../tasks/line.ts";
 import type { Stage, TaskTable } from "../tasks/task.ts";
+import { awaitedLimitOf, keyOf, type AwaitedLimit } from "../tasks/ticket.ts";
 import { contentOf } from "./job-content.ts";
 import { sizeOf, type QueueTables, type StoredJob } from "./job-line.ts";
 
@@ -13,6 +14,7 @@ export interface ListedJob extends Readonly<Pick<StoredJob, "id" | "data" | "sta
   readonly position: JobPosition;
   readonly error: string;
   readonly key: string | undefined;
+  readonly limit: AwaitedLimit | undefined;
 }
 
 export interface JobPageRequest {
@@ -39,9 +41,9 @@ export interface QueueSummary extends Counts {
 }
 
 export function listed(tables: QueueTables, job: Readonly<StoredJob>): ListedJob {
-  const { id, stage, rank, place, attempt, error = "", key } = job;
+  const { id, stage, rank, place, attempt, error = "" } = job;
   const { data } = contentOf(tables, job);
-  return { id, data, stage, position: [rank, place], attempt, error, key };
+  return { id, data, stage, position: [rank, place], attempt, error, key: keyOf(job), limit: awaitedLimitOf(job) };
 }
 
 export function countsOf({ blocked, waiting, delayed, active, dead }: Readonly<LineRow>): Counts {

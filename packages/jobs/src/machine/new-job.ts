@@ -1,5 +1,5 @@
 /** A job as a client or a command adds it. */
-import { requireText, requireWhole, type NewJobOptions } from "@synod/machines/internal";
+import { requireText, requireWhole, type FlowOptions, type NewJobOptions } from "@synod/machines/internal";
 import { encodeData } from "./job-data.ts";
 
 export interface JobSettings {
@@ -12,7 +12,7 @@ export interface JobSettings {
 }
 
 /** For a missing setting, that of the queue applies. */
-export interface NewJob extends Partial<JobSettings> {
+export interface NewJob extends Partial<JobSettings>, FlowOptions {
   readonly queue: string;
   readonly id: string;
   /** Whether the caller has given the id. Only then does the queue's `keepIdMs` apply. */
@@ -21,6 +21,7 @@ export interface NewJob extends Partial<JobSettings> {
   readonly data: string;
   /** What a schema has made of the data, or `sameAsData`. Missing if no schema has checked them. */
   readonly output?: string | undefined;
+  readonly trace?: string | undefined;
 }
 
 /** Rows leave these out, so they belong to the version of the queues. */
@@ -36,7 +37,7 @@ export const defaultJobSettings: JobSettings = {
 /** The names of Synod's own queues begin with this. */
 const reserved = "synod/";
 const settingNames = ["delayMs", "attempts", "backoffMs", "keepIdMs", "maxJobs", "maxBytes"] as const;
-const optionNames: ReadonlySet<string> = new Set(["id", "key", "delayMs", "attempts", "backoffMs", "keepIdMs"]);
+const optionNames = ["id", "key", "delayMs", "attempts", "backoffMs", "keepIdMs", "concurrency", "rate", "priority"];
 
 /**
  * @param defaults those of the caller's `cluster.queue`
@@ -50,16 +51,17 @@ export function newJob(
   defaults: Partial<JobSettings> = {},
 ): NewJob {
   for (const name in options) {
-    if (!optionNames.has(name))
-      throw new TypeError(
-        `add: there is no option ${name}; expected id, key, delayMs, attempts, backoffMs or keepIdMs`,
-      );
+    if (!optionNames.includes(name))
+      throw new TypeError(`add: there is no option ${name}; expected one of ${optionNames.join(", ")}`);
   }
-  const { id = newId(), key } = options;
+  const { id = newId(), key, concurrency, rate, priority } = options;
   const given: { readonly [Name in keyof JobSettings]?: number | undefined } = options;
   const job: { -readonly [Name in keyof NewJob]: NewJob[Name] } = { queue, id, data: encodeData(data) };
   if (options.id !== undefined) job.isNamed = true;
   if (key !== undefined) job.key = key;
+  if (concurrency !== undefined) job.concurrency = concurrency;
+  if (rate !== undefined) job.rate = rate;
+  if (priority !== undefined) job.priority = priority;
   for (const name of settingNames) {
     const { [name]: value = name === "keepIdMs" && options.id === undefined ? undefined : defaults[name] } = given;
     if (value !== undefined) job[name] = value;

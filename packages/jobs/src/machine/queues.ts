@@ -1,13 +1,16 @@
-/** The machine of all job queues of a cluster. It also has the leases of the instances that work on runs. */
+/** The machine of all job queues of a cluster. It also has the leases and the limiters of runs. */
 import { defineBuiltIn, QueueFull, requireText } from "@synod/machines/internal";
 import { jobLimits } from "../limits.ts";
-import { keepAlive, Leases, type LeaseName } from "../tasks/leases.ts";
+import { keepAlive, type LeaseName } from "../tasks/leases.ts";
+import type { TicketName } from "../tasks/limiters.ts";
 import { newLine, sizeOfLine, type LineContext, type LineRow } from "../tasks/line.ts";
 import { newTask, type Stage } from "../tasks/task.ts";
+import { limitOfKey, ticketOf } from "../tasks/ticket.ts";
 import { checkLease, work, type TaskNews, type WorkerReport } from "../tasks/work.ts";
 import { decodeData, sameAsData } from "./job-data.ts";
-import { JobLine, queueTables, sizeOf, type QueueTables, type StoredJob, type TakenJob } from "./job-line.ts";
+import { queueTables, sizeOf, type JobLine, type QueueTables, type StoredJob, type TakenJob } from "./job-line.ts";
 import { countsOf, listed, page, summaries } from "./job-lists.ts";
+import { Jobs, queuesName } from "./jobs.ts";
 import { checkedSettings, defaultJobSettings, requireOwnQueue, timerQueueOf } from "./new-job.ts";
 import type { JobSettings, NewJob } from "./new-job.ts";
 
@@ -22,35 +25,35 @@ export interface StoredOutput extends JobName, Pick<TakenJob, "hold"> {
 }
 
 export const queues = defineBuiltIn(import.meta, {
-  name: "synod/queues",
+  name: queuesName,
   version: 6,
   tables: queueTables,
   errors: { QueueFull },
   commands: {
-    add,
+    add: Jobs.command(add),
     configure,
-    retry: (tables, name: JobName, context: LineContext) =>
-      change(tables, name, context, ["dead"], (line, job) => {
-        if (name.queue.startsWith(timerQueueOf(""))) return setTimerAgain(line, job, context);
+    retry: Jobs.command((jobs, name: JobName) =>
+      change(jobs, name, ["dead"], (line, job) => {
+        if (name.queue.startsWith(timerQueueOf(""))) return setTimerAgain(line, job, jobs.context);
         line.retry(job);
       }),
-    remove: (tables, name: JobName, context: LineContext) =>
-      change(tables, name, context, ["blocked", "delayed", "waiting", "dead"], (line, job) => line.remove(job)),
+    ),
+    remove: Jobs.command((jobs, name: JobName) =>
+      change(jobs, name, ["blocked", "delayed", "waiting", "dead"], (line, job) => line.remove(job)),
+    ),
     // Workers send the following commands.
-    work: (tables, report: WorkerReport, context: LineContext) =>
-      JobLine.with(tables, report.queue, context, (line) => work(line, report, (job, news) => end(line, job, news))),
-    storeOutput,
+    work: Jobs.command((jobs, report: WorkerReport) => {
+      const line = jobs.lineOf(report.queue);
+      return work(line, report, (job, news) => end(line, job, news));
+    }),
+    storeOutput: Jobs.command(storeOutput),
     keepAlive,
-    // Timers run the following commands.
-    alarm: (tables, queue: string, context: LineContext) => JobLine.with(tables, queue, context, (line) => line.ring()),
-    checkLease(tables, name: LeaseName, context: LineContext): void {
-      const leases = new Leases(tables, context);
-      let line: JobLine | undefined;
-      checkLease(leases, name, (queue) => (line = new JobLine(tables, queue, context, leases)));
-      line?.save();
-      leases.save();
-    },
-    deadLetterTimer,
+    // Timers and other machines run the following commands.
+    alarm: Jobs.command((jobs, queue: string) => jobs.lineOf(queue).ring()),
+    checkLease: Jobs.command((jobs, name: LeaseName) => checkLease(jobs.leases, name, (queue) => jobs.lineOf(queue))),
+    refill: Jobs.command(({ limiters }, _: undefined) => limiters.refill()),
+    grant: Jobs.command(({ limiters }, names: readonly TicketName[]) => names.forEach((name) => limiters.grant(name))),
+    deadLetterTimer: Jobs.command(deadLetterTimer),
   },
   queries: {
     counts: ({ lines }, name: string) => countsOf(lines.get(name) ?? newLine(name)),
@@ -74,27 +77,31 @@ function configure(
 }
 
 /** Returns false for a duplicate. */
-function add(tables: QueueTables, input: NewJob, context: LineContext): boolean {
-  const { queue, id, key, data, output } = input;
+function add(jobs: Jobs, input: NewJob): boolean {
+  const { tables, context } = jobs;
+  const { queue, id, key, data, output, trace } = input;
   requireOwnQueue(queue);
   requireText("id", id);
   if (key !== undefined) requireText("key", key);
   requireText("data", data, jobLimits.dataBytes);
   if (output !== undefined) requireOutput(output);
+  if (trace !== undefined) requireText("trace", trace, jobLimits.traceLength);
+  const ticket = ticketOf(input);
   const settings = { ...defaultJobSettings, ...tables.options.get(queue), ...checkedSettings(input) };
   const keepIdMs = input.isNamed === true ? settings.keepIdMs : (input.keepIdMs ?? 0);
-  const line = new JobLine(tables, queue, context);
+  const line = jobs.lineOf(queue);
   if (line.peek(id) !== undefined) return false;
-  const job: StoredJob = { queue, id, ...newTask, data };
+  const job: StoredJob = { queue, id, ...newTask, data, ...ticket };
   if (output !== undefined) job.output = output;
   if (settings.attempts !== defaultJobSettings.attempts) job.attempts = settings.attempts;
   if (settings.backoffMs !== defaultJobSettings.backoffMs) job.backoffMs = settings.backoffMs;
   if (keepIdMs !== 0) job.keepIdMs = keepIdMs;
-  if (key !== undefined) job.key = key;
+  if (key !== undefined) job.limits = [limitOfKey(queue, key), ...(job.limits ?? [])];
+  if (trace !== undefined) job.trace = trace;
   requireRoom(tables, line.row, sizeOf(job), settings);
+  jobs.limiters.declare(job);
   line.add(job);
   line.join(job, context.now + settings.delayMs);
-  line.save();
   return true;
 }
 
@@ -122,11 +129,11 @@ function end(line: JobLine, job: StoredJob, [, , outcome, error, isFinal]: TaskN
 }
 
 /** Returns false if the hold has ended. A full queue takes the output too, because it could otherwise never become empty. */
-function storeOutput(tables: QueueTables, input: StoredOutput, context: LineContext): boolean {
+function storeOutput(jobs: Jobs, input: StoredOutput): boolean {
   const { queue, id, hold, output } = input;
   requireOutput(output);
-  if (tables.jobs.get([queue, id])?.hold !== hold) return false;
-  return change(tables, input, context, ["active", "waiting"], (line, job) =>
+  if (jobs.tables.jobs.get([queue, id])?.hold !== hold) return false;
+  return change(jobs, input, ["active", "waiting", "blocked"], (line, job) =>
     line.setContent(job, { data: line.contentOf(job).data, output }),
   );
 }
@@ -136,21 +143,16 @@ function requireOutput(output: string): void {
 }
 
 /** The executor calls this for a timer that has failed. */
-function deadLetterTimer(
-  tables: QueueTables,
-  timer: Readonly<Record<"machine" | "id" | "data" | "error", string>>,
-  context: LineContext,
-): void {
+function deadLetterTimer(jobs: Jobs, timer: Readonly<Record<"machine" | "id" | "data" | "error", string>>): void {
   const queue = timerQueueOf(timer.machine);
   requireText("data", timer.data, Infinity);
-  JobLine.with(tables, queue, context, (line) => {
-    // A machine that was removed begins again with the same ids.
-    let id = String(timer.id);
-    while (line.peek(id) !== undefined) id += "+";
-    const job: StoredJob = { queue, id, ...newTask, data: timer.data, attempts: 1, attempt: 1 };
-    line.add(job);
-    line.fail(job, String(timer.error).slice(0, jobLimits.errorLength));
-  });
+  const line = jobs.lineOf(queue);
+  // A machine that was removed begins again with the same ids.
+  let id = String(timer.id);
+  while (line.peek(id) !== undefined) id += "+";
+  const job: StoredJob = { queue, id, ...newTask, data: timer.data, attempts: 1, attempt: 1 };
+  line.add(job);
+  line.fail(job, String(timer.error).slice(0, jobLimits.errorLength));
 }
 
 function setTimerAgain(line: JobLine, job: StoredJob, context: LineContext): void {
@@ -162,16 +164,14 @@ function setTimerAgain(line: JobLine, job: StoredJob, context: LineContext): voi
 
 /** Changes a job if it is in one of these stages, and returns whether it was. */
 function change(
-  tables: QueueTables,
+  jobs: Jobs,
   { queue, id }: JobName,
-  context: LineContext,
   stages: readonly Stage[],
   transition: (line: JobLine, job: StoredJob) => void,
 ): boolean {
-  return JobLine.with(tables, queue, context, (line) => {
-    const job = line.open(id);
-    if (job === undefined || !stages.includes(job.stage)) return false;
-    transition(line, job);
-    return true;
-  });
+  const line = jobs.lineOf(queue);
+  const job = line.open(id);
+  if (job === undefined || !stages.includes(job.stage)) return false;
+  transition(line, job);
+  return true;
 }

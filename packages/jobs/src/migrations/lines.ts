@@ -5,12 +5,11 @@ import type { Task } from "../tasks/task.ts";
 
 type Lines = Table<typeof lines>;
 
-/** @param places no new task may get this place or a lower one */
-export function countInLine(all: Lines, { queue, stage, place }: Task, sizeBytes = 0, places = place): void {
+export function countInLine(all: Lines, { queue, stage, place }: Task, sizeBytes = 0): void {
   const line = { ...(all.get(queue) ?? newLine(queue)) };
   line[stage] += 1;
   line.sizeBytes += sizeBytes;
-  line.places = Math.max(line.places, places);
+  line.places = Math.max(line.places, place);
   all.put(line);
 }
 

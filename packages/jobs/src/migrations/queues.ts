@@ -2,9 +2,11 @@
 import type { Conversion, ConversionContext, EarlierData } from "@synod/machines/internal";
 import { storeContent } from "../machine/job-content.ts";
 import { sizeOf, type QueueTables, type StoredJob } from "../machine/job-line.ts";
+import { queuesName } from "../machine/jobs.ts";
 import { defaultJobSettings } from "../machine/new-job.ts";
 import type { Suspicion } from "../tasks/suspicion.ts";
 import type { Stage, Task } from "../tasks/task.ts";
+import { limitOfKey } from "../tasks/ticket.ts";
 import { countInLine, setFirstAlarm } from "./lines.ts";
 
 interface EarlierJob {
@@ -82,12 +84,27 @@ function write(
   if (error !== "") job.error = error;
   if (suspicion !== undefined) job.suspicion = suspicion;
   if (turn !== undefined) {
-    job.key = turn.key;
-    job.turn = 1 + turn.position;
+    const limit = limitOfKey(queue, turn.key);
+    job.limits = [limit];
     job.dueAt = turn.dueMs;
-    if (job.stage !== "dead") tables.turns.insert({ queue, key: turn.key, turn: job.turn, id });
+    if (job.stage !== "dead") joinLimiter(tables, job, limit[0], 1 + turn.position);
   }
   storeContent(tables, job, job);
   tables.jobs.insert(job);
-  countInLine(tables.lines, job, sizeOf(job), Math.max(job.place, job.turn ?? 0));
+  countInLine(tables.lines, job, sizeOf(job));
+}
+
+/** The first job of a key has its permit, and the others wait for it. */
+function joinLimiter({ limiters, waiters }: QueueTables, job: StoredJob, name: string, turn: number): void {
+  const limiter = { ...(limiters.get(name) ?? { name, max: 1, used: 0, waiting: 0, turns: 0 }) };
+  if (job.stage === "blocked") {
+    waiters.insert({ limiter: name, rank: 0, turn, machine: queuesName, queue: job.queue, id: job.id });
+    job.turn = turn;
+    limiter.waiting += 1;
+    limiter.turns = Math.max(limiter.turns, turn);
+  } else {
+    job.permits = 1;
+    limiter.used += 1;
+  }
+  limiters.put(limiter);
 }

@@ -4,8 +4,10 @@
  */
 import { table, withColumns, type BuiltInContext, type Table } from "@synod/machines/internal";
 import type { Lease, Leases } from "./leases.ts";
+import type { Limiters } from "./limiters.ts";
 import { afterLoss } from "./suspicion.ts";
 import { randomId, type Stage, type Task, type TaskTable } from "./task.ts";
+import { rankOf } from "./ticket.ts";
 
 /** With the number of tasks in each stage. A line without tasks has no row. */
 export interface LineRow extends Record<Stage, number> {
@@ -33,12 +35,13 @@ export const lines = withColumns(table<LineRow>()({ key: "name" }), [
   "alarmAt",
 ]);
 
-export type LineContext = BuiltInContext<"checkLease" | "alarm">;
+export type LineContext = BuiltInContext<"checkLease" | "alarm" | "refill">;
 
 export interface LineParts<Row extends Task> {
   readonly tasks: TaskTable<Row>;
   readonly lines: Table<typeof lines>;
   readonly leases: Leases;
+  readonly limiters: Limiters;
   readonly context: LineContext;
 }
 
@@ -61,6 +64,7 @@ export function sizeOfLine({ blocked, delayed, waiting, active, dead, completed 
 export abstract class Line<Row extends Task = Task, Taken = unknown> {
   readonly row: LineRow;
   readonly leases: Leases;
+  readonly limiters: Limiters;
   readonly #tasks: TaskTable;
   readonly #lines: LineParts<Row>["lines"];
   readonly #context: LineContext;
@@ -68,9 +72,10 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
   /** The earliest time that this command has added. */
   #dueAt = Infinity;
 
-  constructor(name: string, { tasks, lines, leases, context }: LineParts<Row>) {
+  constructor(name: string, { tasks, lines, leases, limiters, context }: LineParts<Row>) {
     this.row = { ...(lines.get(name) ?? newLine(name)) };
     this.leases = leases;
+    this.limiters = limiters;
     // TypeScript cannot work out the keys of a table whose row is a parameter.
     this.#tasks = tasks as unknown as TaskTable;
     this.#lines = lines;
@@ -125,12 +130,20 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
   /** Lets it wait for a worker from a time on. */
   enqueue(task: Row, dueAt: number): void {
     if (dueAt > this.#context.now) this.move(task, "delayed", dueAt);
-    else this.move(task, "waiting");
+    else this.offer(task);
+  }
+
+  /** Lets it wait for a worker. It is blocked until it has its permits, and returns whether it has. */
+  offer(task: Row): boolean {
+    const isAllowed = this.limiters.acquire(task, task);
+    if (isAllowed) this.move(task, "waiting", rankOf(task));
+    else this.move(task, "blocked");
+    return isAllowed;
   }
 
   /** A delayed task is due. */
   protected wake(task: Row): void {
-    this.move(task, "waiting");
+    this.offer(task);
   }
 
   /** Begins an attempt, unless the instance must leave room for a suspect. */
@@ -158,9 +171,9 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
     this.clear(task);
   }
 
-  /** Undoes `take`. The task comes before all others. */
+  /** Undoes `take`. The task keeps its permits, and comes before all others of its priority. */
   release(task: Row): void {
-    this.move(task, "waiting");
+    this.offer(task);
     task.place = -task.place;
     task.attempt -= 1;
   }
@@ -185,6 +198,7 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
   }
 
   remove(task: Row): void {
+    this.limiters.release(task);
     this.#leave(task);
     this.#open.delete(task.id);
     this.#tasks.delete([task.queue, task.id]);

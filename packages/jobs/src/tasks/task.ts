@@ -1,7 +1,7 @@
 /**
  * A task is what workers take: a job, or a run. Its row says where it stands, and one index sorts the tasks of each stage.
  *
- *     blocked --> delayed --> waiting --> active --> completed --> forgotten
+ *     blocked <-> delayed --> waiting --> active --> completed --> forgotten
  *                    ^         ^   ^        |
  *                    |         |   +--------+  released or lost
  *                    +---------|------------+  it goes on later
@@ -10,16 +10,20 @@
 import type { Table, TableDefinition } from "@synod/machines/internal";
 import { jobLimits } from "../limits.ts";
 import type { Suspicion } from "./suspicion.ts";
+import type { Ticket } from "./ticket.ts";
 
 export type Stage = "blocked" | "delayed" | "waiting" | "active" | "dead" | "completed";
 
 /** Times are in milliseconds since 1970. */
-export interface Task {
+export interface Task extends Ticket {
   /** The name of its queue or workflow. */
   readonly queue: string;
   readonly id: string;
   stage: Stage;
-  /** When it is due if it is delayed, its lease if it is active, and the time from which it is kept if it is completed. Otherwise 0. */
+  /**
+   * When it is due if it is delayed, the opposite of its priority if it is waiting, its lease if it is active, and the time from which
+   * it is kept if it is completed. Otherwise 0.
+   */
   rank: number;
   /** Sorts the tasks of one rank. */
   place: number;
@@ -34,6 +38,8 @@ export interface Task {
   attempt: number;
   /** Only for a task that was lost, and has not got on since. */
   suspicion?: Suspicion | undefined;
+  /** The span of OpenTelemetry that its attempts continue. */
+  trace?: string | undefined;
 }
 
 export const byStage = ["queue", "stage", "rank", "place"] as const;

@@ -5,8 +5,11 @@ import type { Lease, LeaseName, Leases, Worker } from "./leases.ts";
 import type { Line } from "./line.ts";
 import type { Task } from "./task.ts";
 
-/** `released` is for a reason that is not the task's. `kept` is for one that still runs, but whose lease may have expired. */
-export type TaskOutcome = "completed" | "failed" | "released" | "kept";
+/**
+ * `released` is for a reason that is not the task's. `kept` is for one that still runs, but whose lease may have expired. `begun` is for
+ * one with a rate, which counts from then.
+ */
+export type TaskOutcome = "completed" | "failed" | "released" | "kept" | "begun";
 export type TaskNews = readonly [id: string, hold: number, outcome: TaskOutcome, error?: string, isFinal?: boolean];
 
 /** All that a worker has to say, so that it needs one command for many tasks. It also renews the lease. */
@@ -26,6 +29,8 @@ export interface WorkerReport extends Worker {
 export interface TakenTask {
   readonly id: string;
   readonly hold: number;
+  /** Whether the machine must hear when it has begun. */
+  readonly hasRate?: boolean;
 }
 
 export interface Assignment<Taken = TakenTask> {
@@ -57,13 +62,17 @@ export function work<Row extends Task, Taken>(
       // Its worker was only cut off, so the task has not killed it.
       if (task !== undefined && !report.wasBlocked) line.clear(task);
     } else if (outcome === "kept") line.keep(task, lease);
-    else {
+    else if (outcome === "begun") {
+      // A task that was lost has spent its permit then.
+      if (task.stage === "active") line.limiters.spend(task);
+    } else {
       line.regain(task);
       if (outcome !== "released") end(task, news);
       else released.push(task);
     }
   }
   for (const task of released.toReversed()) if (task.hold !== 0) line.release(task);
+  line.limiters.admit();
   // After an expiry, the worker would get its own running tasks a second time.
   const hasExpired = report.term !== 0 && report.term !== lease.term;
   const { tasks, isLimited } = take(line, lease, hasExpired ? 0 : report.wanted);

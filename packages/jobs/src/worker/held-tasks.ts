@@ -19,6 +19,8 @@ export class HeldTasks<Taken extends TakenTask> {
   readonly live = new Set<Held<Taken>>();
   /** Those whose outcome the cluster has not confirmed, beginning with the oldest. */
   readonly #ended = new Map<Held<Taken>, TaskNews>();
+  /** Live tasks with a rate, of whose beginning the cluster has not heard. */
+  readonly #begun = new Set<Held<Taken>>();
   /** Whether a live task may have another term than the lease. */
   #hasUncovered = false;
 
@@ -27,7 +29,7 @@ export class HeldTasks<Taken extends TakenTask> {
   }
 
   get hasNews(): boolean {
-    return this.#ended.size > 0 || this.#hasUncovered;
+    return this.#ended.size + this.#begun.size > 0 || this.#hasUncovered;
   }
 
   get areCovered(): boolean {
@@ -42,7 +44,12 @@ export class HeldTasks<Taken extends TakenTask> {
     return held;
   }
 
+  begin(held: Held<Taken>): void {
+    this.#begun.add(held);
+  }
+
   end(held: Held<Taken>, ...outcome: ["completed" | "released"] | ["failed", error: string, isFinal: boolean]): void {
+    this.#begun.delete(held);
     if (this.live.delete(held)) this.#ended.set(held, [held.task.id, held.task.hold, ...outcome]);
   }
 
@@ -60,6 +67,8 @@ export class HeldTasks<Taken extends TakenTask> {
       if (news.size === maxNews) return { news, isWhole: false };
       news.set(held, [held.task.id, held.task.hold, "kept"]);
     }
+    for (const held of this.#begun)
+      if (news.size < maxNews && !news.has(held)) news.set(held, [held.task.id, held.task.hold, "begun"]);
     return { news, isWhole: this.#ended.size <= maxNews };
   }
 
@@ -68,8 +77,9 @@ export class HeldTasks<Taken extends TakenTask> {
     const lost: Held<Taken>[] = [];
     for (const [held, [, hold, outcome]] of news) {
       const isGone = gone.includes(hold);
-      held.term = term;
-      if (outcome === "kept" && !isGone) continue;
+      if (outcome === "begun" || isGone) this.#begun.delete(held);
+      if (outcome === "kept") held.term = term;
+      if ((outcome === "kept" || outcome === "begun") && !isGone) continue;
       const wasHeld = this.#ended.delete(held) || this.live.delete(held);
       if (isGone && wasHeld) lost.push(held);
     }
@@ -84,6 +94,7 @@ export class HeldTasks<Taken extends TakenTask> {
     const all = [...this.live, ...this.#ended.keys()];
     this.live.clear();
     this.#ended.clear();
+    this.#begun.clear();
     this.#hasUncovered = false;
     return all;
   }

@@ -2,6 +2,7 @@
 export { closeDeadlineOf, reporterOf, requireFunction, type CloseOptions } from "./handlers.ts";
 export { jobPages } from "./job-pages.ts";
 export {
+  flowOptions,
   infoOf,
   Queue,
   type AddOptions,
@@ -27,4 +28,5 @@ export {
   type ScheduleInput,
   type ScheduleOptions,
 } from "./schedule.ts";
+export { traceAttempt, traceStart } from "./tracing.ts";
 export { hasNotRun, WorkerLoop, type Claim } from "./worker-loop.ts";

@@ -10,17 +10,19 @@ import {
 } from "@synod/calls/internal";
 import type { CallOptions, QueryOptions, Known, ClientOf, Link } from "@synod/calls/internal";
 import { isFinalError, textOf, outputOf, requireText, requireWhole } from "@synod/machines/internal";
-import type { StandardSchema, AddedJob, JobOptions, NewJobOptions } from "@synod/machines/internal";
+import type { StandardSchema, AddedJob, FlowOptions, JobOptions, NewJobOptions } from "@synod/machines/internal";
 import { decodeData, sameAsData } from "../machine/job-data.ts";
 import type { ListedJob } from "../machine/job-lists.ts";
 import { jobLimits } from "../limits.ts";
 import type { TakenJob } from "../machine/job-line.ts";
 import { checkedSettings, newJob, requireOwnQueue, timerQueueOf, type JobSettings } from "../machine/new-job.ts";
 import { queues } from "../machine/queues.ts";
+import type { AwaitedLimit } from "../tasks/ticket.ts";
 import { closeDeadlineOf, reporterOf, requireDone, requireFunction, type CloseOptions } from "./handlers.ts";
 import { jobPages } from "./job-pages.ts";
 import { newId } from "./new-id.ts";
 import { encodeOutput, storeOutput } from "./schema-output.ts";
+import { traceAttempt, traceStart } from "./tracing.ts";
 import { WorkerLoop } from "./worker-loop.ts";
 
 export interface AddOptions extends NewJobOptions, CallOptions {}
@@ -68,6 +70,8 @@ export interface JobInfo<Input> {
   /** As it was added. The schema does not check it. */
   readonly data: Input;
   readonly key: string | undefined;
+  /** What it waits for, other than a worker. */
+  readonly limit: AwaitedLimit | undefined;
   /** The attempts that have failed, and the one that is active. */
   readonly attempts: number;
   /** Why it is dead; otherwise undefined. */
@@ -95,7 +99,15 @@ export interface DeadLetter<Input> {
 
 const jobOptions: Known<JobOptions> = { delayMs: true, attempts: true, backoffMs: true, keepIdMs: true };
 const queueOptions: Known<QueueOptions> = { schema: true, ...jobOptions, maxJobs: true, maxBytes: true };
-const addOptions: Known<AddOptions> = { id: true, key: true, ...jobOptions, deadlineMs: true, signal: true };
+export const flowOptions: Known<FlowOptions> = { concurrency: true, rate: true, priority: true };
+const addOptions: Known<AddOptions> = {
+  id: true,
+  key: true,
+  ...jobOptions,
+  ...flowOptions,
+  deadlineMs: true,
+  signal: true,
+};
 const listOptions: Known<JobListOptions> = { state: true, ...queryOptions };
 const workOptions: Known<WorkOptions> = { concurrency: true, visibilityTimeoutMs: true, onError: true };
 
@@ -133,15 +145,20 @@ export class Queue<Data, Input = Data> {
   /** Resolves when the job is stored. Rejects with QueueFull, InvalidInput, or as clients do. */
   async add(data: Input, options: AddOptions = {}): Promise<AddedJob> {
     requireKnown("add", options, addOptions);
-    const { id, key, delayMs, attempts, backoffMs, keepIdMs, ...call } = options;
-    const job = newJob(this.name, data, { id, key, delayMs, attempts, backoffMs, keepIdMs }, newId, this.#defaults);
+    const { id, key, delayMs, attempts, backoffMs, keepIdMs, concurrency, rate, priority, ...call } = options;
+    const given = { id, key, delayMs, attempts, backoffMs, keepIdMs, concurrency, rate, priority };
+    let job = newJob(this.name, data, given, newId, this.#defaults);
     this.#configure();
     const result = this.#schema?.["~standard"].validate(data);
-    if (result === undefined) return { id: job.id, isDuplicate: !(await this.#client.add(job, call)) };
-    // Only an asynchronous schema is awaited, so that jobs are stored in the order of the calls.
-    const checked = outputOf("then" in result ? await result : result, `the queue ${this.name}`);
-    const output = encodeOutput(this.name, job.data, checked);
-    return { id: job.id, isDuplicate: !(await this.#client.add({ ...job, output }, call)) };
+    if (result !== undefined) {
+      // Only an asynchronous schema is awaited, so that jobs are stored in the order of the calls.
+      const checked = outputOf("then" in result ? await result : result, `the queue ${this.name}`);
+      job = { ...job, output: encodeOutput(this.name, job.data, checked) };
+    }
+    const isAdded = await traceStart(`add ${this.name}`, { "synod.queue": this.name, "synod.job": job.id }, (trace) =>
+      this.#client.add(trace === undefined ? job : { ...job, trace }, call),
+    );
+    return { id: job.id, isDuplicate: !isAdded };
   }
 
   /**
@@ -169,8 +186,10 @@ export class Queue<Data, Input = Data> {
         // Without an error, the job would count as completed.
         if (data === undefined) return ["its worker has lost it before the handler began"];
         // It is the output of the schema, or else what `add` was given.
-        job = jobOf(taken, decodeData(data) as Data, lost);
-        if (mayStart()) requireDone(await handler(job));
+        const given = (job = jobOf(taken, decodeData(data) as Data, lost));
+        const attributes = { "synod.queue": this.name, "synod.job": taken.id, "synod.attempt": taken.attempt };
+        if (mayStart())
+          requireDone(await traceAttempt(`job ${this.name}`, attributes, taken.trace, () => handler(given)));
         return [];
       } catch (failure) {
         if (!lost.signal.aborted) onError(failure, job);
@@ -190,7 +209,7 @@ export class Queue<Data, Input = Data> {
     return { close, [Symbol.asyncDispose]: () => close() };
   }
 
-  /** The number of jobs in each state. Jobs that wait for their next attempt are `delayed`, and those behind another with their key are `waiting`. */
+  /** The number of jobs in each state. Jobs that wait for their next attempt are `delayed`, and those that wait for a limit or their key are `waiting`. */
   counts(options?: QueryOptions): Promise<JobCounts> {
     return this.#client.counts(this.name, options);
   }
@@ -280,10 +299,10 @@ export class Queue<Data, Input = Data> {
   }
 }
 
-export function infoOf<Input>({ id, data, key, attempt, error }: ListedJob, state: JobState): JobInfo<Input> {
+export function infoOf<Input>({ id, data, key, limit, attempt, error }: ListedJob, state: JobState): JobInfo<Input> {
   // `add` has stored data of this type.
   const input = decodeData(data) as Input;
-  return { id, state, data: input, key, attempts: attempt, error: state === "dead" ? error : undefined };
+  return { id, state, data: input, key, limit, attempts: attempt, error: state === "dead" ? error : undefined };
 }
 
 function jobOf<Data>({ id, attempt }: TakenJob, data: Data, lost: AbortController): Job<Data> {

@@ -292,10 +292,21 @@ export class WorkerLoop<Taken extends TakenTask> {
   /** Earlier handlers may have blocked the process, so that the lease may have expired. A job is given back then, and a run asks again. */
   #mayStart(held: Held<Taken>): boolean {
     if (!this.#held.live.has(held)) return false;
-    if (!this.#clock.hasExpired) return true;
+    if (!this.#clock.hasExpired) {
+      if (held.task.hasRate === true) this.#noteBegin(held);
+      return true;
+    }
     if (this.#settings.leavesEnds !== true) this.#giveUp(held, tooSlow);
     this.#changed.end();
     return false;
+  }
+
+  /** The handler is called after this, so the report must wait for a later turn. */
+  #noteBegin(held: Held<Taken>): void {
+    this.#link.soon(() => {
+      if (this.#held.live.has(held)) this.#held.begin(held);
+      this.#changed.end();
+    });
   }
 
   #tickWhileNeeded(): void {

@@ -12,6 +12,7 @@ export function newsOf(tables: WorkflowTables, run: Readonly<StoredRun>, nowMs: 
   if (agenda + signals === 0) return nothing;
   const hasSignals = signals > 0;
   const offer = firstOffer(tables, run);
+  const stops = hasSignals ? stopsOf(tables, run) : undefined;
   const arrivals: Arrival[] = [];
   let sizeBytes = 0;
   let dueInMs: number | undefined;
@@ -23,28 +24,33 @@ export function newsOf(tables: WorkflowTables, run: Readonly<StoredRun>, nowMs: 
     const outcome = step && outcomeOf(step);
     arrivals.push({ key, outcome });
     sizeBytes += sizeOfStep(key, outcome?.value);
-    if (sizeBytes >= workflowLimits.pageBytes || key.startsWith("signal ")) return { arrivals, hasSignals };
+    if (sizeBytes >= workflowLimits.pageBytes || key.startsWith("signal ")) return { arrivals, hasSignals, stops };
   }
   if (offer !== undefined) {
     const { name, value, order, checked } = offer.signal;
     arrivals.push({ key: offer.key, outcome: { value, signal: name }, offer: { name, order, checked } });
   }
-  return { arrivals, hasSignals, dueInMs };
+  return { arrivals, hasSignals, stops, dueInMs };
 }
 
 /** By the name of a signal. The latest wait gets it, and those that began together get them in turn. */
-export function receiversOf(
-  tables: WorkflowTables,
-  { token, listeners = 0 }: Readonly<StoredRun>,
-): ReadonlyMap<string, Listener> {
+export function receiversOf(tables: WorkflowTables, run: Readonly<StoredRun>): ReadonlyMap<string, Listener> {
   const receivers = new Map<string, Listener>();
-  for (const wait of listeners === 0 ? [] : tables.listeners.rows([token])) {
+  for (const wait of listenersOf(tables, run, "signal")) {
     for (const name of wait.names) {
       const { revision = -1, order = 0 } = receivers.get(name) ?? {};
       if (wait.revision > revision || (wait.revision === revision && wait.order < order)) receivers.set(name, wait);
     }
   }
   return receivers;
+}
+
+export function listenersOf(
+  tables: WorkflowTables,
+  { token, listeners = 0 }: Readonly<StoredRun>,
+  kind: "signal" | "step",
+): Iterable<Listener> {
+  return listeners === 0 ? [] : tables.listeners.rows([token], { from: `${kind} `, to: `${kind}!` });
 }
 
 export function firstSignal(
@@ -59,6 +65,14 @@ export function firstSignal(
 export function answeredWaits(tables: WorkflowTables, run: Readonly<StoredRun>): string[] {
   if ((run.signals ?? 0) === 0) return [];
   return [...receiversOf(tables, run)].flatMap(([name, { key }]) => (firstSignal(tables, run, name) ? key : []));
+}
+
+/** One signal stops all steps that name it. */
+function stopsOf(tables: WorkflowTables, run: Readonly<StoredRun>): string[] | undefined {
+  const stopped = [...listenersOf(tables, run, "step")].filter(({ names: [name = ""] }) =>
+    firstSignal(tables, run, name),
+  );
+  return stopped.length === 0 ? undefined : stopped.map(({ key }) => key);
 }
 
 function firstOffer(

@@ -1,5 +1,6 @@
 /** Starts the children of a run, and lets its steps wait for them. */
 import { failureOf } from "./failure.ts";
+import { addChild, knownRunOf } from "./family.ts";
 import { partsOfKey, startKeyOf, type StepEvent } from "./history.ts";
 import { outcomeOfRun, type RunLifecycle } from "./lifecycle.ts";
 import { encodeValue } from "./limits.ts";
@@ -26,16 +27,15 @@ export function startChild(
     run.starts = (run.starts ?? 0) + 1;
     parent.arrive(steps.open(startKeyOf(key), context.now), { value: encodeValue("isDuplicate", known !== undefined) });
   }
-  const child = known ?? runs.start({ ...name, input });
-  if (known === undefined) adoptChild(parent, key, child);
+  const child = known ?? runs.start({ ...name, input, tags: run.tags, priority: run.priority, trace: run.trace });
+  if (known === undefined) adoptChild(parent, child);
   awaitChild(parent, key, child);
 }
 
 /** From now on it is cancelled with the parent. */
-export function adoptChild({ run, tables }: RunLifecycle, key: string, child: RunLifecycle): void {
-  child.run.startedBy = run.token;
-  tables.children.put({ token: run.token, relative: child.run.token, key, ...child.name });
-  run.children = (run.children ?? 0) + 1;
+export function adoptChild({ run, tables }: RunLifecycle, child: RunLifecycle): void {
+  child.run.parent = knownRunOf(run);
+  if (child.run.state !== "completed" && child.run.state !== "cancelled") addChild(tables, run, child.run);
 }
 
 /** An instance that has kept the function of the run reads its children again after this. */
@@ -52,12 +52,15 @@ export function openChild(
 /** Opens the step that waits for the outcome of another run. */
 export function awaitChild(parent: RunLifecycle, key: string, { run: child }: RunLifecycle): void {
   const { run, tables, context } = parent;
-  const step = openChild(parent, key, context.now, child.startedBy === run.token ? { child: child.id } : {});
+  const step = openChild(parent, key, context.now, {
+    awaited: child.id,
+    ...(child.parent?.token === run.token && { child: child.id }),
+  });
   const outcome =
     child.token === run.token
       ? failureOf(new RangeError(`the run ${child.id} cannot be its own child; give that another id`))
       : outcomeOfRun(child);
   if (outcome !== undefined) return parent.arrive(step, outcome);
-  tables.waiters.put({ token: child.token, relative: run.token, key, ...parent.name });
+  tables.waiters.put({ token: child.token, relative: run.token, key, generation: run.generation, ...parent.name });
   child.waiters = (child.waiters ?? 0) + 1;
 }

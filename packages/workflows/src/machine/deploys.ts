@@ -2,7 +2,7 @@
 import { requireText, requireWhole } from "@synod/machines/internal";
 import { alertsOf, type RunLifecycle } from "./lifecycle.ts";
 import { workflowLimits } from "./limits.ts";
-import { positionOf, type RunPosition } from "./reads.ts";
+import { positionOf, type RunPosition } from "./run-lists.ts";
 import type { Runs } from "./runs.ts";
 import type { StoredCode, StoredWorkflow, WorkflowTables } from "./tables.ts";
 

@@ -7,7 +7,8 @@
  *
  * Only the instance settles steps, so the history has the order in which the function got their outcomes.
  */
-import { jobLimits } from "@synod/jobs/internal";
+import { jobLimits, type AwaitedLimit } from "@synod/jobs/internal";
+import type { FlowOptions } from "@synod/machines/internal";
 
 export type RunState = "running" | "waiting" | "paused" | "completed" | "failed" | "cancelled";
 export type StepKind = "step" | "sleep" | "signal" | "call" | "child" | "changed" | "cancel";
@@ -24,7 +25,7 @@ export interface StepOutcome {
   readonly value: string;
   /** The text of the error; undefined for a result. */
   readonly error?: string | undefined;
-  /** The name of the signal that a wait for several has taken. */
+  /** The name of the signal that a wait for several has taken, or that has stopped a step. */
   readonly signal?: string | undefined;
   /** Set if the value is the output of a schema: the code that has run it, and what was sent if that differs. */
   readonly checkedBy?: string | undefined;
@@ -63,15 +64,20 @@ export interface OpenStep {
   readonly isListening?: boolean | undefined;
   /** Whether it is a child to retry whose id is not stored. The function must ask for it again. */
   lacksId?: boolean | undefined;
+  /** The id of the run that it has started, or waits for. */
+  readonly awaited?: string | undefined;
+  /** The limit that holds back its next attempt. */
+  readonly limit?: AwaitedLimit | undefined;
 }
 
-export interface HistoryEntry extends StepOutcome, Pick<OpenStep, "key" | "startedAt" | "failures" | "lastError"> {
+export interface HistoryEntry
+  extends StepOutcome, Pick<OpenStep, "key" | "startedAt" | "failures" | "lastError" | "awaited"> {
   readonly endedAt: number;
   /** Only for the input, until an instance has checked it. */
   readonly checked?: Checked | undefined;
 }
 
-/** News of an open step. Without an outcome, its backoff has ended. */
+/** News of an open step. Without an outcome, its backoff has ended, or it has got its permits. */
 export interface Arrival {
   readonly key: string;
   readonly outcome: StepOutcome | undefined;
@@ -83,12 +89,14 @@ export interface News {
   readonly arrivals: readonly Arrival[];
   /** Whether the run has signals that it has not taken. */
   readonly hasSignals?: boolean | undefined;
+  /** The keys of the steps whose `until` has come. The signal stays stored until one of them is settled for it. */
+  readonly stops?: readonly string[] | undefined;
   /** When the next sleep, timeout or backoff ends. No alert says so, and the instance asks again then. */
   readonly dueInMs?: number | undefined;
 }
 
 export type Ask =
-  | { readonly type: "step" }
+  | { readonly type: "step"; readonly flow?: FlowOptions | undefined; readonly until?: string | undefined }
   | { readonly type: "sleep"; readonly durationMs: number }
   | { readonly type: "signal"; readonly timeoutMs: number | undefined; readonly names?: readonly string[] | undefined }
   | { readonly type: "child"; readonly id: string; readonly input: string; readonly opensStart?: boolean }
@@ -111,6 +119,10 @@ export type StepEvent = { readonly key: string } & (
   /** Without an outcome, it is the one that has arrived. */
   | { readonly type: "settle"; readonly outcome?: StepOutcome | undefined }
   | { readonly type: "backoff"; readonly error: string; readonly backoffMs: number }
+  /** An attempt that a rate counts has begun. */
+  | { readonly type: "begun" }
+  /** Encoded values. `isFirst` says that they are the first of their attempt. */
+  | { readonly type: "emit"; readonly values: readonly string[]; readonly isFirst: boolean }
   /** A wait is awaited; or it has lost a race. */
   | { readonly type: "listen" | "ignore" }
   /** A wait takes the signal that was offered. */
@@ -136,7 +148,13 @@ export type Ending =
   /** Another instance may go on with it. */
   | { readonly type: "leave" }
   | { readonly type: "pause"; readonly error: string }
-  | { readonly type: "end"; readonly outcome: StepOutcome; readonly failedSteps?: readonly FailedStep[] | undefined };
+  | {
+      readonly type: "end";
+      readonly outcome: StepOutcome;
+      readonly failedSteps?: readonly FailedStep[] | undefined;
+      /** The outcome is the input with which the run begins again. */
+      readonly continues?: boolean | undefined;
+    };
 
 export interface RunReport extends RunName {
   readonly hold: number;
@@ -160,6 +178,9 @@ export interface Receipt extends News {
    * reason. `lost`: the hold has ended. `stale`: the instance must load the run. `cancelled`: it must first abort its attempts. The last three store nothing.
    */
   readonly status: "held" | "waiting" | "completed" | "over" | "lost" | "stale" | "cancelled";
+  /** Of the steps that the report has asked for: those that must wait for a permit, and those whose beginning a rate must hear of. */
+  readonly deferred?: readonly string[] | undefined;
+  readonly rated?: readonly string[] | undefined;
 }
 
 /** @param count how often the run has used this kind and name, from 1 */
@@ -194,11 +215,23 @@ export function inputEntry(input: string, checked: Checked | undefined, checkedB
  *     [key, start, duration, length of the value, rare fields?] "\n" value sent? output of the sender's schema?
  */
 export function encodeEntry(entry: HistoryEntry): string {
-  const { key, startedAt, endedAt, value, error, signal, checkedBy, sent, checked, failures, lastError } = entry;
+  const { key, startedAt, endedAt, value, error, signal, checkedBy, sent, checked, failures, lastError, awaited } =
+    entry;
   const head: unknown[] = [key, startedAt, endedAt - startedAt, value.length];
-  if ((error ?? signal ?? checkedBy ?? checked ?? failures) === undefined) return `${JSON.stringify(head)}\n${value}`;
+  if ((error ?? signal ?? checkedBy ?? checked ?? failures ?? awaited) === undefined)
+    return `${JSON.stringify(head)}\n${value}`;
   const { schema, output } = checked ?? {};
-  head.push({ error, signal, checkedBy, failures, lastError, schema, sent: sent?.length, output: output?.length });
+  head.push({
+    error,
+    signal,
+    checkedBy,
+    failures,
+    lastError,
+    awaited,
+    schema,
+    sent: sent?.length,
+    output: output?.length,
+  });
   return `${JSON.stringify(head)}\n${value}${sent ?? ""}${output ?? ""}`;
 }
 

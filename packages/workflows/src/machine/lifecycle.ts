@@ -7,11 +7,15 @@
  *        waiting, paused or failed
  *
  * A running one waits for an instance, or is active. So is a paused one that is tried again. Others are delayed if they have a due time.
+ * A run has the permit of its concurrency from its beginning to its end.
  */
 import { jobLimits, type Line } from "@synod/jobs/internal";
+import { dropEvents, forgetEmitters } from "./events.ts";
+import { leaveFamily } from "./family.ts";
 import type { RunName, RunState, StepOutcome } from "./history.ts";
 import { OpenSteps } from "./open-steps.ts";
-import { replaceHistory } from "./stored-history.ts";
+import { append, replaceHistory } from "./stored-history.ts";
+import { setTags } from "./tags.ts";
 import type { Alerts, StoredRun, StoredStep, StoredWorkflow, WorkflowContext, WorkflowTables } from "./tables.ts";
 
 /** The command that has opened a run. */
@@ -51,7 +55,7 @@ export class RunLifecycle {
     this.context = host.context;
     this.line = line;
     this.run = run;
-    this.steps = new OpenSteps(host.tables, run);
+    this.steps = new OpenSteps(host.tables, run, line.limiters);
     this.#host = host;
   }
 
@@ -69,21 +73,27 @@ export class RunLifecycle {
     if (run.state === state) return;
     line.workflow[run.state] -= 1;
     line.workflow[state] += 1;
+    setTags(this.tables, run, false);
     run.state = state;
+    setTags(this.tables, run, true);
     if (run.error !== undefined) run.error = undefined;
     if (run.pausedBy !== undefined) run.pausedBy = undefined;
   }
 
-  /** Lets it wait for an instance. A paused one keeps its state until that has replayed it. */
+  /** Lets it wait for an instance, or first for its limits. A paused one keeps its state until an instance has replayed it. */
   resume(): void {
     if (this.isQueued || this.run.outcome !== undefined) return;
-    if (this.run.state !== "paused") this.enter("running");
-    this.#move("waiting");
+    const isAllowed = this.line.offer(this.run);
+    if (this.run.state !== "paused") this.enter(isAllowed ? "running" : "waiting");
+    this.noteProgress();
   }
 
   /** Its instance gives it to the next one. */
   leave(): void {
-    this.#move(this.run.outcome === undefined ? "waiting" : "dead");
+    if (this.run.outcome === undefined) this.line.offer(this.run);
+    else this.line.move(this.run, "dead");
+    this.noteProgress();
+    if (this.run.outcome !== undefined || this.run.state === "paused") this.#releaseSteps();
   }
 
   wait(): void {
@@ -103,7 +113,9 @@ export class RunLifecycle {
     this.enter("paused");
     run.error = error;
     run.pauses = pauses + 1;
-    if (!staysOn) this.#move("delayed", this.context.now + Math.min(resumeMs * 2 ** pauses, jobLimits.durationMs));
+    if (staysOn) return;
+    this.#move("delayed", this.context.now + Math.min(resumeMs * 2 ** pauses, jobLimits.durationMs));
+    this.#releaseSteps();
   }
 
   /** A failed run stays, with its open steps, until it is retried or removed. */
@@ -113,17 +125,19 @@ export class RunLifecycle {
     run.outcome = outcome.value;
     if (outcome.error !== undefined) run.error = outcome.error;
     run.endedAt = context.now;
+    this.line.limiters.release(run);
     if (state !== "failed") {
-      this.steps.closeAll();
+      this.#closeSteps();
       this.#move("completed", context.now);
-    } else if (!staysOn) this.#move("dead");
+      leaveFamily(this.#host, run);
+    } else if (!staysOn) this.leave();
     if ((run.waiters ?? 0) === 0) return;
     const { waiters } = this.tables;
     run.waiters = 0;
-    for (const { relative, key, workflow, id } of waiters.rows([run.token])) {
+    for (const { relative, key, workflow, id, generation } of waiters.rows([run.token])) {
       waiters.delete([run.token, relative, key]);
       const parent = this.#host.open({ workflow, id });
-      if (parent?.run.token === relative) parent.notify(key, outcome);
+      if (parent?.run.token === relative && parent.run.generation === generation) parent.notify(key, outcome);
     }
   }
 
@@ -136,8 +150,12 @@ export class RunLifecycle {
     this.forgetFailedSteps();
     if (signals > 0)
       for (const { name, order } of tables.signals.rows([token])) tables.signals.delete([token, name, order]);
-    if (children > 0)
-      for (const { relative } of tables.children.rows([token])) tables.children.delete([token, relative]);
+    if (run.state === "failed" || children > 0) leaveFamily(this.#host, run);
+    setTags(tables, run, false);
+    if (run.events !== undefined) {
+      forgetEmitters(tables, run);
+      dropEvents(tables, token, this.context);
+    }
     const pagedBytes = replaceHistory(tables, run, []);
     this.line.workflow[run.state] -= 1;
     this.line.remove(run);
@@ -181,6 +199,23 @@ export class RunLifecycle {
   noteProgress(): void {
     this.line.clear(this.run);
     this.run.attempt = this.run.stage === "active" ? 1 : 0;
+  }
+
+  /** Children may outlive the run, and its history must still name them. */
+  #closeSteps(): void {
+    const { run, steps, tables, context } = this;
+    for (const step of steps.all()) {
+      const { key, startedAt, awaited } = step;
+      steps.close(step);
+      if (awaited !== undefined) append(tables, run, { key, startedAt, endedAt: context.now, value: "", awaited });
+    }
+  }
+
+  /** Steps of a run that does not go on must not keep others waiting. They ask for their permits again. */
+  #releaseSteps(): void {
+    const { steps, line } = this;
+    for (const step of steps.all())
+      if (step.limits !== undefined) steps.update(step, (ticket) => line.limiters.release(ticket));
   }
 
   #move(stage: StoredRun["stage"], rank?: number): void {

@@ -22,9 +22,16 @@ export const workflowLimits = {
   codes: 1000,
   /** The steps that a start may open. */
   firstSteps: 16,
+  /** The tags of a run. */
+  tags: 10,
+  /** A run keeps its latest events, up to this size. */
+  eventBytes: 64 * 1024 * 1024,
   /** A report or an answer ends when it has reached this size. */
   pageBytes: 256 * 1024,
 } as const;
+
+/** From here on, `run.isLong` is true. Replays depend on these, so they must never change. */
+export const longRun = { steps: 1000, sizeBytes: 4 * 1024 * 1024 } as const;
 
 export const defaultKeepMs = 86_400_000;
 

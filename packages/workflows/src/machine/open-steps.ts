@@ -2,10 +2,11 @@
  * The steps of one run that are not in its history yet. Those that have news or a due time are in its agenda. So a sleep needs no
  * timer: it is over when its time in the agenda has passed.
  */
+import type { Limiters } from "@synod/jobs/internal";
 import { partsOfKey, type StepOutcome } from "./history.ts";
 import type { StoredRun, StoredStep, WorkflowTables } from "./tables.ts";
 
-/** The outcome of a step that has news; undefined at the end of a backoff. */
+/** The outcome of a step that has news; undefined if its next attempt may begin. */
 export function outcomeOf({ key, value, error }: StoredStep): StepOutcome | undefined {
   if (value !== undefined) return error === undefined ? { value } : { value, error };
   return key.startsWith("step ") ? undefined : { value: "" };
@@ -33,8 +34,11 @@ export function stepRowsOf({ steps = 0, stepKey }: Readonly<StoredRun>): number 
 export class OpenSteps {
   readonly #tables: WorkflowTables;
   readonly #run: StoredRun;
+  readonly #limiters: Limiters | undefined;
 
-  constructor(tables: WorkflowTables, run: StoredRun) {
+  /** @param limiters needed to close steps */
+  constructor(tables: WorkflowTables, run: StoredRun, limiters?: Limiters) {
+    this.#limiters = limiters;
     this.#tables = tables;
     this.#run = run;
   }
@@ -84,6 +88,14 @@ export class OpenSteps {
     this.#replace(step, { ...step, ...fields, at, order: at === undefined ? undefined : nextOrder(this.#run) });
   }
 
+  /** Stores what `change` does to a copy of the step, which keeps its news. */
+  update(step: StoredStep, change: (copy: StoredStep) => void): StoredStep {
+    const copy = { ...step };
+    change(copy);
+    if (step.key === this.#run.stepKey) this.#dropOwn();
+    return this.#tables.steps.put(copy);
+  }
+
   listen(step: StoredStep, isListening: boolean): void {
     const { token, key, revision, names = [partsOfKey(key).name] } = step;
     if (isListening === (step.isListening ?? false)) return;
@@ -97,6 +109,7 @@ export class OpenSteps {
     const run = this.#run;
     const { token, key } = step;
     this.#setAgenda(step, false);
+    if (step.limits !== undefined) this.#limiters?.release({ ...step });
     if (step.isListening === true) {
       this.#tables.listeners.delete([token, key]);
       run.listeners = (run.listeners ?? 0) - 1;

@@ -1,13 +1,21 @@
 /** The queries for runs. Each answer is a page, whatever the size of a run or the number of runs. */
-import { newLine, oldestWaitingMs, type TakenTask } from "@synod/jobs/internal";
+import { awaitedLimitOf, newLine, oldestWaitingMs, type AwaitedLimit, type TakenTask } from "@synod/jobs/internal";
 import { requireWhole } from "@synod/machines/internal";
 import { answeredWaits, newsOf } from "./arrivals.ts";
-import { sizeOfStep, type News, type OpenStep, type RunName, type RunState, type StepOutcome } from "./history.ts";
+import {
+  sizeOfStep,
+  type News,
+  type OpenStep,
+  type RunName,
+  type RunState,
+  type StepOutcome,
+  type StoredSignal,
+} from "./history.ts";
 import { outcomeOfRun } from "./lifecycle.ts";
 import { workflowLimits } from "./limits.ts";
 import { ownStepOf, stepRowsOf } from "./open-steps.ts";
 import { pagesFrom } from "./stored-history.ts";
-import type { StoredRun, StoredStep, StoredWorkflow, WorkflowTables } from "./tables.ts";
+import type { StoredRun, StoredStep, StoredWorkflow, Tags, WorkflowTables } from "./tables.ts";
 
 /** Times are in milliseconds since 1970. */
 export interface RunSummary {
@@ -17,6 +25,7 @@ export interface RunSummary {
   readonly endedAt: number | undefined;
   /** Why it is paused, or has no result. */
   readonly error: string | undefined;
+  readonly tags: Tags;
 }
 
 export interface WorkflowSummary {
@@ -40,45 +49,32 @@ export interface RunCursor {
 }
 
 export interface RunPage extends RunSummary, Readonly<Pick<StoredRun, "token" | "hold" | "revision" | "expectedBy">> {
+  readonly generation: number;
+  readonly trace: string | undefined;
+  readonly parent: RunName | undefined;
+  /** What it waits for before it may begin. */
+  readonly limit: AwaitedLimit | undefined;
   readonly outcome: StepOutcome | undefined;
   readonly isCancelling: boolean;
   /** See `decodeEntries`. They begin at the position `first`, which may be before the one that was asked for. */
   readonly history: string;
   readonly first: number;
   readonly open: readonly OpenStep[];
-  /** Only the last page has these: for an instance its news, and for others the names of the signals that the run has not taken. */
+  /** The number of signals that it has not taken. */
+  readonly signals: number;
+  /** Only in the last page for an instance. */
   readonly news: News | undefined;
-  readonly signals: readonly string[];
   /** Where the next page begins; undefined after the last one. */
   readonly next: RunCursor | undefined;
 }
 
 export interface TakenRun extends TakenTask {
   readonly token: string;
+  readonly generation?: number | undefined;
   /** Only for a small run. */
   readonly page: RunPage | undefined;
 }
 
-/** The start and the number of a run, by which lists are sorted. */
-export type RunPosition = readonly [startedAt: number, number: number];
-
-export interface RunList {
-  readonly runs: readonly RunSummary[];
-  readonly next: RunPosition | undefined;
-}
-
-export interface ListRequest {
-  readonly workflow: string;
-  readonly states: readonly RunState[];
-  /** The `next` of the page before; undefined for the first one. */
-  readonly from?: RunPosition | undefined;
-  readonly isNewestFirst?: boolean | undefined;
-  readonly startedUntil?: number | undefined;
-}
-
-const listedRuns = 250;
-/** A list ends earlier when it has read results of this size. */
-const listedBytes = 4 * 1024 * 1024;
 /** The keys of children lie between these two. */
 const childKeys = { from: "child ", to: "child!" } as const;
 
@@ -120,13 +116,16 @@ export function pageOf(tables: WorkflowTables, run: Readonly<StoredRun>, cursor:
   }
   const own = next === undefined ? ownStepOf(run) : undefined;
   if (own !== undefined) open.push(shown(own, nowMs, false));
-  const { token, hold, revision, expectedBy, isCancelling = false } = run;
+  const { token, generation = 0, trace, parent, hold, revision, expectedBy, isCancelling = false } = run;
   const news = next === undefined && knownRevision !== undefined ? newsOf(tables, run, nowMs) : undefined;
-  const signals = next === undefined && knownRevision === undefined ? signalNamesOf(tables, run) : [];
   const outcome = outcomeOfRun(run);
   return {
     ...summaryOf(run),
     token,
+    generation,
+    trace,
+    parent: parent && { workflow: parent.workflow, id: parent.id },
+    limit: awaitedLimitOf(run),
     hold,
     revision,
     expectedBy,
@@ -136,7 +135,7 @@ export function pageOf(tables: WorkflowTables, run: Readonly<StoredRun>, cursor:
     first,
     open,
     news,
-    signals,
+    signals: run.signals ?? 0,
     next,
   };
 }
@@ -155,36 +154,19 @@ function* stepsFrom(
   return undefined;
 }
 
-function signalNamesOf({ signals }: WorkflowTables, { token, signals: count = 0 }: Readonly<StoredRun>): string[] {
-  const all = count === 0 ? [] : Array.from(signals.rows([token]), ({ name, order }) => ({ name, order }));
-  return all.toSorted((one, other) => one.order - other.order).map(({ name }) => name);
-}
-
-/** It merges the runs of the states, each of which has its own part of the index. */
-export function list({ runs }: WorkflowTables, request: ListRequest): RunList {
-  const { workflow, states, from, isNewestFirst = false, startedUntil = Infinity } = request;
-  const end = [startedUntil + 1] as const;
-  const range = isNewestFirst
-    ? { to: from === undefined ? end : ([from[0], from[1] + 1] as const), reverse: true }
-    : { from, to: end };
-  const sources = [...new Set(states)].map((state) => runs.byState.rows([workflow, state], range));
-  const heads = sources.map((source) => source.next().value);
-  const listed: RunSummary[] = [];
-  for (let sizeBytes = 0; ;) {
-    const [run] = heads
-      .filter((head) => head !== undefined)
-      .toSorted((one, other) => (isNewestFirst ? -1 : 1) * (one.number - other.number));
-    if (run === undefined) return { runs: listed, next: undefined };
-    if (listed.length === listedRuns || sizeBytes >= listedBytes) return { runs: listed, next: positionOf(run) };
-    listed.push(summaryOf(run));
-    sizeBytes += run.outcome?.length ?? 0;
-    const at = heads.indexOf(run);
-    heads[at] = sources[at]?.next().value;
+/** A page of the signals that a run has not taken, by name and order. An empty one is the last. */
+export function signals(
+  tables: WorkflowTables,
+  { token, from }: { readonly token: string; readonly from?: readonly [name: string, order: number] | undefined },
+): StoredSignal[] {
+  const page: StoredSignal[] = [];
+  let sizeBytes = 0;
+  for (const { name, value, order } of tables.signals.rows([token], { from })) {
+    page.push({ name, value, order });
+    sizeBytes += sizeOfStep(name, value);
+    if (sizeBytes >= workflowLimits.pageBytes) break;
   }
-}
-
-export function positionOf({ startedAt, number }: Readonly<StoredRun>): RunPosition {
-  return [startedAt, number];
+  return page;
 }
 
 export function countsOf({
@@ -214,16 +196,25 @@ export function workflowSummaryOf(
   };
 }
 
-function summaryOf({ id, state, startedAt, endedAt, error }: Readonly<StoredRun>): RunSummary {
-  return { id, state, startedAt, endedAt, error };
+export function summaryOf({ id, state, startedAt, endedAt, error, tags = {} }: Readonly<StoredRun>): RunSummary {
+  return { id, state, startedAt, endedAt, error, tags };
 }
 
-function shown(
-  { key, number, startedAt, failures, lastError, at, lacksId, isListening }: StoredStep,
-  nowMs: number,
-  isAnswered: boolean,
-): OpenStep {
+function shown(step: StoredStep, nowMs: number, isAnswered: boolean): OpenStep {
+  const { key, number, startedAt, failures, lastError, at, lacksId, isListening, child, awaited = child } = step;
   const isDue = at !== undefined && at <= nowMs;
   const isOver = isAnswered || (isDue && !key.startsWith("step "));
-  return { key, number, startedAt, failures, lastError, until: isDue ? undefined : at, isOver, lacksId, isListening };
+  return {
+    key,
+    number,
+    startedAt,
+    failures,
+    lastError,
+    until: isDue ? undefined : at,
+    isOver,
+    lacksId,
+    isListening,
+    awaited,
+    limit: awaitedLimitOf(step),
+  };
 }

@@ -1,10 +1,13 @@
 /** Stores what an instance reports about a run. */
 import { backoffAfter, decodeData, jobLimits } from "@synod/jobs/internal";
 import { requireText, requireWhole } from "@synod/machines/internal";
-import { newsOf } from "./arrivals.ts";
+import { firstSignal, newsOf, receiversOf } from "./arrivals.ts";
+import { askForAttempt, noteBegin, permissionsOf } from "./attempts.ts";
 import { cancelledOutcome } from "./cancel.ts";
 import { startChild } from "./children.ts";
+import { continueWith } from "./continue.ts";
 import { notePause } from "./deploys.ts";
+import { emit } from "./events.ts";
 import { failureOf } from "./failure.ts";
 import { inputKey } from "./history.ts";
 import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "./history.ts";
@@ -12,7 +15,7 @@ import type { RunLifecycle } from "./lifecycle.ts";
 import { encodeValue, exceededLimitOf, workflowLimits } from "./limits.ts";
 import { outcomeOf } from "./open-steps.ts";
 import type { Runs } from "./runs.ts";
-import { sizeOfSignal } from "./signals.ts";
+import { removeSignal } from "./signals.ts";
 import { append, changeEntry } from "./stored-history.ts";
 import type { StoredStep } from "./tables.ts";
 
@@ -38,10 +41,13 @@ export function advance(runs: Runs, report: RunReport): Receipt {
     if (lifecycle.run.hold !== hold) return { status: "over", arrivals: [] };
   }
   const { run } = lifecycle;
+  runs.limiters.admit();
+  const permissions = permissionsOf(lifecycle, events);
   if (ending !== undefined && ending.type !== "wait") giveUp(lifecycle, ending, report);
   if (run.hold !== hold) return { status: run.state === "completed" ? "completed" : "over", arrivals: [] };
   const news = newsOf(runs.tables, run, runs.context.now);
-  if (ending?.type !== "wait" || news.arrivals.length > 0) return { status: "held", ...news };
+  if (ending?.type !== "wait" || news.arrivals.length > 0 || news.stops !== undefined)
+    return { status: "held", ...news, ...permissions };
   lifecycle.wait();
   return { status: "waiting", arrivals: [] };
 }
@@ -69,7 +75,11 @@ function apply(
   const { key } = event;
   switch (event.type) {
     case "step":
-      return begin(lifecycle, key);
+      return askForAttempt(lifecycle, event);
+    case "begun":
+      return noteBegin(lifecycle, key);
+    case "emit":
+      return emit(lifecycle, event);
     case "retract":
       return steps.closeAll();
     case "changed":
@@ -102,13 +112,6 @@ function apply(
   }
 }
 
-/** An attempt begins. The step is open already after a start, a backoff or a takeover. */
-function begin(lifecycle: RunLifecycle, key: string): void {
-  const step = lifecycle.steps.get(key);
-  if (step === undefined) lifecycle.steps.open(key, lifecycle.context.now);
-  else if (step.at !== undefined) lifecycle.steps.schedule(step, undefined);
-}
-
 function endAfter(
   { steps, context }: RunLifecycle,
   step: StoredStep,
@@ -135,9 +138,7 @@ function take(lifecycle: RunLifecycle, { key, name, order }: EventOf<"take">): v
   const step = steps.require(key);
   const signal = tables.signals.get([run.token, name, order]);
   if (signal === undefined) throw new RangeError(`the run ${run.id} has no signal for ${key}`);
-  tables.signals.delete([run.token, name, order]);
-  run.signals = (run.signals ?? 0) - 1;
-  run.sizeBytes -= sizeOfSignal(signal);
+  removeSignal(lifecycle, signal);
   steps.close(step);
   record(lifecycle, step, { value: signal.value, signal: step.names && name });
 }
@@ -175,7 +176,8 @@ function call(
 }
 
 function backOff(lifecycle: RunLifecycle, { key, error, backoffMs }: EventOf<"backoff">): void {
-  const step = lifecycle.steps.require(key);
+  const { steps, line } = lifecycle;
+  const step = steps.update(steps.require(key), (ticket) => line.limiters.release(ticket));
   const failures = (step.failures ?? 0) + 1;
   const lastError = String(error).slice(0, jobLimits.errorLength);
   endAfter(lifecycle, step, backoffAfter(failures, backoffMs, lifecycle.context.random), { failures, lastError });
@@ -189,16 +191,32 @@ function settle(lifecycle: RunLifecycle, { key, outcome: given }: EventOf<"settl
   steps.close(step);
   // An outcome that has arrived is counted already.
   run.sizeBytes -= step.value?.length ?? 0;
-  record(lifecycle, step, outcome);
+  const signal = given?.signal === undefined ? undefined : takeStop(lifecycle, step);
+  record(lifecycle, step, signal === undefined ? outcome : { ...outcome, signal });
+}
+
+/** Returns the name of the signal. A sibling may have taken it already, and a wait that listens gets it, too. */
+function takeStop(lifecycle: RunLifecycle, { names: [name = ""] = [] }: StoredStep): string {
+  const { run, tables } = lifecycle;
+  const signal = receiversOf(tables, run).has(name) ? undefined : firstSignal(tables, run, name);
+  if (signal !== undefined) removeSignal(lifecycle, signal);
+  return name;
 }
 
 function record(
   { run, tables, context }: RunLifecycle,
-  { key, startedAt, failures, lastError }: Pick<StoredStep, "key" | "startedAt" | "failures" | "lastError">,
+  {
+    key,
+    startedAt,
+    failures,
+    lastError,
+    child,
+    awaited = child,
+  }: Pick<StoredStep, "key" | "startedAt"> & Partial<StoredStep>,
   outcome: StepOutcome,
 ): void {
   run.sizeBytes += outcome.value.length;
-  append(tables, run, { key, startedAt, endedAt: context.now, ...outcome, failures, lastError });
+  append(tables, run, { key, startedAt, endedAt: context.now, ...outcome, failures, lastError, awaited });
 }
 
 function giveUp(lifecycle: RunLifecycle, ending: Exclude<Ending, { readonly type: "wait" }>, report: RunReport): void {
@@ -217,12 +235,13 @@ function giveUp(lifecycle: RunLifecycle, ending: Exclude<Ending, { readonly type
 /** A clean-up whose step has failed is not done, so its run must stay in sight. */
 function end(
   lifecycle: RunLifecycle,
-  { outcome, failedSteps = [] }: Extract<Ending, { readonly type: "end" }>,
+  { outcome, failedSteps = [], continues }: Extract<Ending, { readonly type: "end" }>,
   { code, staysOn }: RunReport,
 ): void {
   const { run, tables } = lifecycle;
   if (run.isCancelling === true && failedSteps.length === 0)
     return lifecycle.end("cancelled", cancelledOutcome(lifecycle.name));
+  if (continues === true) return continueWith(lifecycle, requireOutcome(outcome).value);
   if (outcome.error === undefined) return lifecycle.end("completed", requireOutcome(outcome));
   run.failedBy = code;
   failedSteps.forEach(({ key, isHandled, child }, order) =>
@@ -234,7 +253,7 @@ function end(
 function failIfTooLarge(lifecycle: RunLifecycle): void {
   const limit = exceededLimitOf(lifecycle.run);
   if (limit === undefined) return;
-  const advice = "divide its work among other runs, which it can start with run.start";
+  const advice = "return run.continueWith(input) when run.isLong is true, or divide its work among children";
   lifecycle.end("failed", failureOf(new RangeError(`the run ${lifecycle.run.id} has more than ${limit}; ${advice}`)));
 }
 

@@ -68,7 +68,7 @@ export function retryChild(
   if (child === undefined) return parent.notify(key, failureOf(notFound(workflow, id)));
   // Otherwise the parent fails again, now with the id, and the next retry is refused with the reason.
   if (child.run.state === "failed" && reasonAgainst(child) === undefined) revive(runs, child);
-  if (child.run.startedAt === step.startedAt && child.run.startedBy === undefined) adoptChild(parent, key, child);
+  if (child.run.startedAt === step.startedAt && child.run.parent === undefined) adoptChild(parent, child);
   parent.steps.close(step);
   awaitChild(parent, key, child);
   if (child.run.outcome !== undefined) parent.wake();

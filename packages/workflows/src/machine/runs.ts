@@ -1,15 +1,22 @@
 /** The runs that one command changes, with the lines of their workflows. `save` stores them. */
-import { defaultJobSettings, Leases, Line, newTask, queues, type Lease } from "@synod/jobs/internal";
-import { requireText } from "@synod/machines/internal";
+import { defaultJobSettings, jobLimits, Leases, Limiters, Line, newTask, queues, ticketOf } from "@synod/jobs/internal";
+import type { Lease, Ticket, TicketName } from "@synod/jobs/internal";
+import { requireText, type FlowOptions } from "@synod/machines/internal";
 import { failureOf } from "./failure.ts";
 import { inputEntry, type Checked, type RunName } from "./history.ts";
+import { grantStep } from "./attempts.ts";
 import { RunLifecycle, type RunHost } from "./lifecycle.ts";
 import { defaultKeepMs, workflowLimits } from "./limits.ts";
 import { pageOf, type TakenRun } from "./reads.ts";
 import { append } from "./stored-history.ts";
-import type { StoredRun, StoredWorkflow, WorkflowContext, WorkflowTables } from "./tables.ts";
+import { requireTags, setTags } from "./tags.ts";
+import type { StoredRun, StoredWorkflow, Tags, WorkflowContext, WorkflowTables } from "./tables.ts";
 
-export interface NewRun extends RunName {
+export const workflowsName = "synod/workflows";
+
+export interface NewRun extends RunName, FlowOptions {
+  readonly tags?: Tags | undefined;
+  readonly trace?: string | undefined;
   readonly input: string;
   readonly checked?: Checked | undefined;
 }
@@ -42,12 +49,18 @@ export class Runs implements RunHost {
   readonly tables: WorkflowTables;
   readonly context: WorkflowContext;
   readonly leases: Leases;
+  readonly limiters: Limiters;
   readonly #lines = new Map<string, RunLine>();
 
   private constructor(tables: WorkflowTables, context: WorkflowContext) {
     this.tables = tables;
     this.context = context;
-    this.leases = new Leases(context.tablesOf(queues), context);
+    const shared = context.tablesOf(queues);
+    this.leases = new Leases(shared, context);
+    this.limiters = new Limiters(shared, context, {
+      machine: workflowsName,
+      resume: (name, grant) => this.#goOn(name, grant),
+    });
   }
 
   /** Makes a command of a function that changes runs. */
@@ -82,10 +95,9 @@ export class Runs implements RunHost {
    * @param taker an instance that takes the run at once, unless others wait before it. Its schema has checked the input.
    * @throws RangeError
    */
-  start(
-    { workflow, id, input, checked }: NewRun,
-    taker?: { readonly lease: Lease; readonly code: string },
-  ): RunLifecycle {
+  start(request: NewRun, taker?: { readonly lease: Lease; readonly code: string }): RunLifecycle {
+    const { workflow, id, input, checked, tags, trace } = request;
+    if (trace !== undefined) requireText("trace", trace, jobLimits.traceLength);
     requireText("id", id, workflowLimits.idLength);
     requireText("input", input, workflowLimits.valueBytes);
     const { now, random } = this.context;
@@ -106,19 +118,38 @@ export class Runs implements RunHost {
       tail: "",
       sizeBytes: 0,
     };
-    line.workflow.running += 1;
+    Object.assign(run, ticketOf(request, "runs"));
+    if (tags !== undefined) run.tags = requireTags(tags);
+    if (trace !== undefined) run.trace = trace;
     line.add(run);
-    const isTaken = taker !== undefined && line.row.waiting === 0 && line.take(run, taker.lease);
-    if (!isTaken) line.move(run, "waiting");
+    this.limiters.declare(run);
+    const mayBegin = this.limiters.acquire(run, run);
+    const isTaken = mayBegin && taker !== undefined && line.row.waiting === 0 && line.take(run, taker.lease);
+    if (!isTaken) line.offer(run);
+    if (!mayBegin) run.state = "waiting";
+    line.workflow[run.state] += 1;
+    setTags(this.tables, run, true);
     append(this.tables, run, inputEntry(input, checked && requireChecked(checked), isTaken ? taker.code : undefined));
     return new RunLifecycle(this, line, run);
   }
 
   /** The runs must be opened again afterwards. */
   save(): void {
+    this.limiters.admit();
     for (const line of this.#lines.values()) line.save();
     this.#lines.clear();
     this.leases.save();
+    this.limiters.save();
+  }
+
+  /** A run or one of its steps gets a permit. @throws RangeError */
+  #goOn({ queue: workflow, id, step }: TicketName, grant: (ticket: Ticket) => void): void {
+    const lifecycle = this.open({ workflow, id });
+    if (lifecycle === undefined)
+      throw new RangeError(`the workflow ${workflow} has no run ${id} that waits for a permit`);
+    if (step !== undefined) return grantStep(lifecycle, step, grant);
+    grant(lifecycle.run);
+    lifecycle.resume();
   }
 }
 
@@ -128,8 +159,8 @@ export class RunLine extends Line<StoredRun, TakenRun> {
   readonly #stored: Readonly<StoredWorkflow> | undefined;
 
   constructor(runs: Runs, name: string, stored: Readonly<StoredWorkflow> | undefined) {
-    const { tables, leases, context } = runs;
-    super(name, { tasks: tables.runs, lines: tables.lines, leases, context });
+    const { tables, leases, limiters, context } = runs;
+    super(name, { tasks: tables.runs, lines: tables.lines, leases, limiters, context });
     this.workflow = { ...(stored ?? newWorkflow(name)) };
     this.#runs = runs;
     this.#stored = stored;
@@ -147,19 +178,19 @@ export class RunLine extends Line<StoredRun, TakenRun> {
   }
 
   handOut(run: StoredRun): { readonly taken: TakenRun; readonly sizeBytes: number } {
-    const { id, hold, token, paged, steps = 0, sizeBytes } = run;
+    const { id, hold, token, generation, paged, steps = 0, sizeBytes } = run;
     const { tables, context } = this.#runs;
     const isSmall = paged === undefined && steps <= small.steps && sizeBytes <= small.sizeBytes;
     const page = isSmall ? pageOf(tables, run, { position: 0, knownRevision: 0 }, context.now) : undefined;
     return {
-      taken: { id, hold, token, page },
+      taken: { id, hold, token, generation, page },
       sizeBytes: 3 * id.length + (isSmall ? run.tail.length + sizeBytes + 1024 * steps : 0),
     };
   }
 
   /** A failed run was active only because its instance had stayed on for attempts under way. */
   override release(run: StoredRun): void {
-    if (run.state === "failed") this.move(run, "dead");
+    if (run.state === "failed") this.#lifecycleOf(run).leave();
     else super.release(run);
   }
 

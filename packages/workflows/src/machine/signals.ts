@@ -1,7 +1,8 @@
 /** Stores the signals of a run. Each stays until the instance reports that a wait has taken it. */
 import { requireText, notFound } from "@synod/machines/internal";
-import { firstSignal, receiversOf } from "./arrivals.ts";
+import { firstSignal, listenersOf, receiversOf } from "./arrivals.ts";
 import type { RunName, StoredSignal } from "./history.ts";
+import type { RunLifecycle } from "./lifecycle.ts";
 import { workflowLimits } from "./limits.ts";
 import { nextOrder } from "./open-steps.ts";
 import { requireChecked, type Runs } from "./runs.ts";
@@ -26,7 +27,9 @@ export function signal(runs: Runs, sent: SentSignal): boolean {
     order: nextOrder(run),
     ...(checked && { checked: requireChecked(checked) }),
   };
-  const isAwaited = receiversOf(tables, run).has(name);
+  const isAwaited =
+    receiversOf(tables, run).has(name) ||
+    [...listenersOf(tables, run, "step")].some(({ names }) => names.includes(name));
   run.sizeBytes += sizeOfSignal(stored);
   const isFull = signals >= workflowLimits.signals || run.sizeBytes > workflowLimits.runBytes;
   // The signal that a run waits for must get in, or the run could never take the others.
@@ -38,6 +41,12 @@ export function signal(runs: Runs, sent: SentSignal): boolean {
   run.signals = signals + 1;
   if (isAwaited) lifecycle.wake();
   return true;
+}
+
+export function removeSignal({ run, tables }: RunLifecycle, stored: StoredSignal): void {
+  tables.signals.delete([run.token, stored.name, stored.order]);
+  run.signals = (run.signals ?? 0) - 1;
+  run.sizeBytes -= sizeOfSignal(stored);
 }
 
 export function sizeOfSignal({ value, checked }: StoredSignal): number {

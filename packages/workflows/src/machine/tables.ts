@@ -2,7 +2,7 @@
  * The tables of the workflows. A run is one row, which is also its task. A short run needs no other: further rows have the pages of a long
  * history, and what the run waits for. They begin with its token, so those of one run lie together.
  */
-import { byStage, lines, taskColumns, type Task } from "@synod/jobs/internal";
+import { byStage, lines, taskColumns, ticketColumns, type Task, type Ticket } from "@synod/jobs/internal";
 import { builtInTables, table, withColumns, type BuiltInContext, type TablesOf } from "@synod/machines/internal";
 import type { FailedStep, OpenStep, RunName, RunState, StoredSignal } from "./history.ts";
 
@@ -13,6 +13,9 @@ export interface StoredRun extends Task {
   readonly startedAt: number;
   /** The number of runs that its workflow has started before it. */
   readonly number: number;
+  /** How often it has continued with a new history. */
+  generation?: number;
+  tags?: Tags;
   state: RunState;
   /** 0 until an instance has taken it, and then 1 plus the number of its reports. */
   revision: number;
@@ -41,8 +44,15 @@ export interface StoredRun extends Task {
   news?: number;
   /** The revision that has last opened a child. */
   childrenAt?: number;
-  /** The token of the run whose child it is. */
-  startedBy?: string;
+  /** The number of events that it has emitted, and the size of those that it keeps. */
+  events?: number;
+  eventBytes?: number;
+  /** The run whose child it is. */
+  parent?: KnownRun;
+  /** The ancestor that it is cancelled with, if its parent has ended. */
+  guardian?: KnownRun;
+  /** Set while a timer is about to pass the cancel of an ancestor on to it. */
+  dueCancel?: { readonly force: boolean } | undefined;
   /** Until its function has gone on: the code whose usual first steps its start has opened. */
   expectedBy?: string | undefined;
   isCancelling?: boolean;
@@ -58,9 +68,14 @@ export interface StoredRun extends Task {
   pausedBy?: readonly string[] | undefined;
 }
 
-interface OfRun {
+export type Tags = Readonly<Record<string, string>>;
+
+export interface OfRun {
   readonly token: string;
 }
+
+/** Another run may have its id later. */
+export interface KnownRun extends OfRun, RunName {}
 
 export interface HistoryPage extends OfRun {
   /** The positions of its first entry, and of the one after its last. */
@@ -75,7 +90,7 @@ export interface Moment {
   readonly order: number;
 }
 
-export interface StoredStep extends OfRun, Omit<OpenStep, "until" | "isOver"> {
+export interface StoredStep extends OfRun, Ticket, Omit<OpenStep, "until" | "isOver" | "limit"> {
   /** The revision of the run that has opened it. */
   readonly revision: number;
   /** When its outcome has arrived, or when its sleep, timeout or backoff ends. */
@@ -84,7 +99,7 @@ export interface StoredStep extends OfRun, Omit<OpenStep, "until" | "isOver"> {
   /** The outcome of a call or child, until it is in the history. */
   readonly value?: string | undefined;
   readonly error?: string | undefined;
-  /** The signals of a wait for several. */
+  /** The signals of a wait for several, or the one that stops a step. */
   readonly names?: readonly string[] | undefined;
   /** The id of the child that it has started. */
   readonly child?: string | undefined;
@@ -95,7 +110,7 @@ export interface AgendaItem extends OfRun, Moment {
   readonly key: string;
 }
 
-/** A wait that may take a signal. */
+/** A wait that may take a signal, or a step that one stops. */
 export interface Listener extends OfRun, Pick<StoredStep, "key" | "revision"> {
   readonly names: readonly string[];
   readonly order: number;
@@ -103,10 +118,31 @@ export interface Listener extends OfRun, Pick<StoredStep, "key" | "revision"> {
 
 export interface SignalRow extends OfRun, StoredSignal, Moment {}
 
-/** Another run: a child, or one whose step waits for this one. */
+/** A run that is cancelled with this one: a child, or a descendant whose parent has ended. It has not ended itself, or has failed. */
 export interface Relative extends OfRun, RunName {
   readonly relative: string;
+}
+
+/** A run whose step waits for this one. */
+export interface WaitingRun extends Relative {
   readonly key: string;
+  readonly generation?: number | undefined;
+}
+
+/** Events of one attempt, up to the offset `end`. */
+export interface EventBatch extends OfRun {
+  readonly end: number;
+  readonly key: string;
+  readonly generation: number;
+  readonly values: readonly string[];
+  /** Whether it begins an attempt, and an earlier one has emitted events. */
+  readonly isRepeat: boolean;
+}
+
+/** Sorts the runs with a tag as `byState` sorts all. */
+export interface TaggedRun extends Pick<StoredRun, "queue" | "state" | "startedAt" | "number" | "id"> {
+  readonly name: string;
+  readonly value: string;
 }
 
 export interface FailedStepRow extends OfRun, FailedStep {
@@ -148,8 +184,10 @@ const runColumns = [
   ...taskColumns,
   ...(["token", "startedAt", "number", "state", "revision", "entries", "tail", "paged", "sizeBytes"] as const),
   ...(["steps", "stepKey", "stepNumber", "stepStartedAt", "agenda", "listeners", "signals", "children"] as const),
-  ...(["waiters", "starts", "news", "childrenAt", "startedBy", "isCancelling", "endedAt", "outcome", "error"] as const),
+  ...(["waiters", "starts", "news", "childrenAt", "parent", "isCancelling", "endedAt", "outcome", "error"] as const),
   ...(["failedBy", "pauses", "pausedBy", "expectedBy"] as const),
+  ...ticketColumns,
+  ...(["tags", "trace", "generation", "events", "eventBytes", "guardian", "dueCancel"] as const),
 ] as const;
 
 export const workflowTables = builtInTables({
@@ -166,8 +204,27 @@ export const workflowTables = builtInTables({
   listeners: table<Listener>()({ key: ["token", "key"] }),
   signals: table<SignalRow>()({ key: ["token", "name", "order"] }),
   children: table<Relative>()({ key: ["token", "relative"] }),
-  waiters: table<Relative>()({ key: ["token", "relative", "key"] }),
+  waiters: table<WaitingRun>()({ key: ["token", "relative", "key"] }),
   failedSteps: table<FailedStepRow>()({ key: ["token", "order"] }),
+  events: withColumns(table<EventBatch>()({ key: ["token", "end"] }), [
+    "token",
+    "end",
+    "key",
+    "generation",
+    "values",
+    "isRepeat",
+  ]),
+  /** The steps that have emitted events. It outlasts their failures, which a retry removes from the history. */
+  emitters: table<OfRun & { readonly key: string }>()({ key: ["token", "key"] }),
+  tagged: withColumns(table<TaggedRun>()({ key: ["queue", "name", "value", "state", "startedAt", "number"] }), [
+    "queue",
+    "name",
+    "value",
+    "state",
+    "startedAt",
+    "number",
+    "id",
+  ]),
   lines,
   workflows: withColumns(table<StoredWorkflow>()({ key: "name" }), [
     "name",
@@ -187,4 +244,6 @@ export const workflowTables = builtInTables({
 
 export type WorkflowTables = TablesOf<typeof workflowTables>;
 
-export type WorkflowContext = BuiltInContext<"alarm" | "checkLease" | "resumePaused" | "cancel" | "retryChild">;
+export type WorkflowContext = BuiltInContext<
+  "alarm" | "checkLease" | "refill" | "resumePaused" | "cancel" | "retryChild" | "dropEvents"
+>;

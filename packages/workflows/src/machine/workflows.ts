@@ -1,15 +1,24 @@
 /** The machine of all workflows of a cluster. It stores the runs, and instances run their functions. */
-import { checkLease, work, type LeaseName, type Worker, type WorkerReport } from "@synod/jobs/internal";
+import {
+  checkLease,
+  work,
+  type LeaseName,
+  type TicketName,
+  type Worker,
+  type WorkerReport,
+} from "@synod/jobs/internal";
 import { defineBuiltIn, notFound, pageByName, requireText, requireWhole } from "@synod/machines/internal";
 import { cancel } from "./cancel.ts";
 import { adopt, alertsFor, join, resumePaused } from "./deploys.ts";
+import { dropEvents, events } from "./events.ts";
 import type { RunName, StepOutcome } from "./history.ts";
 import { outcomeOfRun, type RunLifecycle } from "./lifecycle.ts";
-import { countsOf, list, read, workflowSummaryOf } from "./reads.ts";
+import { countsOf, read, signals, workflowSummaryOf } from "./reads.ts";
+import { list } from "./run-lists.ts";
 import { workflowLimits } from "./limits.ts";
 import { advance, requireStepKey } from "./reports.ts";
 import { retry, retryChild } from "./retry.ts";
-import { newWorkflow, Runs, type NewRun } from "./runs.ts";
+import { newWorkflow, Runs, workflowsName, type NewRun } from "./runs.ts";
 import { signal } from "./signals.ts";
 import { workflowTables } from "./tables.ts";
 
@@ -22,7 +31,7 @@ export interface StartRequest extends NewRun {
 export type Started = boolean | readonly [token: string, hold: number, term: number];
 
 export const workflows = defineBuiltIn(import.meta, {
-  name: "synod/workflows",
+  name: workflowsName,
   version: 3,
   tables: workflowTables,
   commands: {
@@ -36,15 +45,20 @@ export const workflows = defineBuiltIn(import.meta, {
     adopt: Runs.command(adopt),
     work: Runs.command((runs, report: WorkerReport) => work(runs.lineOf(report.queue), report, refuseEnd)),
     advance: Runs.command(advance),
-    // Timers run the following commands.
+    // Timers and other machines run the following commands.
     alarm: Runs.command((runs, workflow: string) => runs.lineOf(workflow).ring()),
     checkLease: Runs.command((runs, name: LeaseName) => checkLease(runs.leases, name, (queue) => runs.lineOf(queue))),
     resumePaused: Runs.command(resumePaused),
     retryChild: Runs.command(retryChild),
+    refill: Runs.command(({ limiters }, _: undefined) => limiters.refill()),
+    grant: Runs.command(({ limiters }, names: readonly TicketName[]) => names.forEach((name) => limiters.grant(name))),
+    dropEvents,
   },
   queries: {
     read,
     list,
+    events,
+    signals,
     counts: ({ workflows: all }, name: string) => countsOf(all.get(name) ?? newWorkflow(name)),
     summaries: (tables, after: string, { now }) =>
       pageByName(tables.workflows, after, (workflow) => workflowSummaryOf(tables, workflow, now)),

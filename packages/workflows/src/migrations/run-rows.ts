@@ -32,7 +32,7 @@ export function writeRun(tables: WorkflowTables, earlier: EarlierRun, setting: R
 }
 
 function rowOf(earlier: EarlierRun, { workflow, now }: RunSetting): StoredRun {
-  const { id, token, startedAt, state, sizeBytes, endedAt, outcome, starts, news = 0, startedBy } = earlier;
+  const { id, token, startedAt, state, sizeBytes, endedAt, outcome, starts, news = 0 } = earlier;
   const { pause, pauses, pausedBy, failure } = earlier;
   const number = Number.parseInt(token.slice(token.indexOf("-") + 1), 36);
   const error = outcome === undefined ? pause : outcome.error;
@@ -55,7 +55,6 @@ function rowOf(earlier: EarlierRun, { workflow, now }: RunSetting): StoredRun {
     ...(error !== undefined && { error }),
     ...(starts !== undefined && { starts }),
     ...(news > 0 && { news }),
-    ...(startedBy !== undefined && { startedBy }),
     ...(earlier.cancel !== undefined && { isCancelling: true }),
     ...(failure !== undefined && { failedBy: failure.code }),
     ...(pauses !== undefined && { pauses, pausedBy }),

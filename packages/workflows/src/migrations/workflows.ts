@@ -1,6 +1,7 @@
 /** Converts the workflows of versions 1 and 2: first all runs, then the links from parents to children, and last the timers. */
 import { setFirstAlarm } from "@synod/jobs/internal";
 import type { Conversion, ConversionStep, EarlierTimer } from "@synod/machines/internal";
+import { knownRunOf } from "../machine/family.ts";
 import { partsOfKey, type RunName } from "../machine/history.ts";
 import type { WorkflowTables } from "../machine/tables.ts";
 import { inVersion2, type EarlierRun, type EarlierWorkflow, type EarlierWorkflows } from "./earlier-runs.ts";
@@ -9,7 +10,6 @@ import { writeRun } from "./run-rows.ts";
 type Steps = Generator<ConversionStep<WorkflowTables>, undefined>;
 
 interface Child extends RunName {
-  readonly key: string;
   /** Version 1 did not store who has started a run, but a child began together with its step. */
   readonly startedAt?: number;
 }
@@ -20,7 +20,10 @@ export const workflowConversion: Conversion<EarlierWorkflows, WorkflowTables> = 
     for (const [name, workflow] of state) yield* stepsOfWorkflow(name, workflow, timers);
     for (const [workflow, { runs }] of state) {
       for (const run of runs.values())
-        for (const child of childrenOf(run)) yield (tables) => link(tables, { workflow, id: run.id }, child);
+        for (const child of childrenOf(run)) {
+          const startedBy = state.get(child.workflow)?.runs.get(child.id)?.startedBy;
+          yield (tables) => link(tables, { workflow, id: run.id }, child, startedBy);
+        }
     }
     for (const timer of timers.values()) {
       const kept = keptTimer(timer);
@@ -51,21 +54,27 @@ function* stepsOfWorkflow(name: string, workflow: EarlierWorkflow, timers: Reado
 /** Those that a cancel may have to reach, now or after a retry. */
 function* childrenOf(run: Pick<EarlierRun, "open" | "failure" | "cancel">): Generator<Child, undefined> {
   for (const [key, { child: id, startedAt }] of Object.entries(run.open ?? {}))
-    if (id !== undefined) yield { workflow: partsOfKey(key).name, id, key, startedAt };
+    if (id !== undefined) yield { workflow: partsOfKey(key).name, id, startedAt };
   for (const { key, child: id } of run.failure?.steps ?? [])
-    if (id !== undefined) yield { workflow: partsOfKey(key).name, id, key };
-  for (const child of run.cancel?.children ?? []) yield { ...child, key: "" };
+    if (id !== undefined) yield { workflow: partsOfKey(key).name, id };
+  yield* run.cancel?.children ?? [];
   return undefined;
 }
 
 /** Another run may have the id of the child by now. */
-function link({ runs, children }: WorkflowTables, name: RunName, { workflow, id, key, startedAt }: Child): void {
+function link(
+  { runs, children }: WorkflowTables,
+  name: RunName,
+  { workflow, id, startedAt }: Child,
+  startedBy: string | undefined,
+): void {
   const parent = runs.get([name.workflow, name.id]);
   const child = runs.get([workflow, id]);
   if (parent === undefined || child === undefined || children.get([parent.token, child.token]) !== undefined) return;
-  if (child.startedBy === undefined ? child.startedAt !== startedAt : child.startedBy !== parent.token) return;
-  children.insert({ token: parent.token, relative: child.token, key, workflow, id });
-  runs.put({ ...child, startedBy: parent.token });
+  if (startedBy === undefined ? child.startedAt !== startedAt : startedBy !== parent.token) return;
+  runs.put({ ...child, parent: knownRunOf(parent) });
+  if (child.state === "completed" || child.state === "cancelled") return;
+  children.insert({ token: parent.token, relative: child.token, workflow, id });
   runs.put({ ...parent, children: (parent.children ?? 0) + 1 });
 }
 

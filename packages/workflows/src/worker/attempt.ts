@@ -1,5 +1,6 @@
 /** One attempt of a step. */
-import { inContext, Wait, type Time } from "@synod/calls/internal";
+import { Cancelled, inContext, Wait, type Time } from "@synod/calls/internal";
+import { traceAttempt } from "@synod/jobs/internal/worker";
 import { isFinalError, StepTimeout, type ErrorClasses } from "@synod/machines/internal";
 import type { AsyncResource } from "node:async_hooks";
 import { failureOf } from "../machine/failure.ts";
@@ -24,6 +25,8 @@ export interface Attempt {
   readonly abort: (reason: unknown) => void;
   /** Fires its signal for a cancel. A result still counts, because the clean-up may need it. `ended` is called only for that. */
   readonly interrupt: (reason: unknown) => void;
+  /** Fires its signal for `until`. The step then ends with what its function returns in time, or without a result. */
+  readonly stop: (until: string) => void;
   /** Ends when its function has returned. */
   readonly returned: Wait;
 }
@@ -32,11 +35,14 @@ export interface AttemptPlace {
   readonly workflow: string;
   readonly id: string;
   readonly key: string;
+  readonly generation: number;
   readonly attempt: number;
+  readonly trace: string | undefined;
   readonly errors: ErrorClasses | undefined;
   readonly time: Time;
   /** False if the lease has run out unnoticed, as when another step has blocked the process. */
   readonly mayStart: () => boolean;
+  readonly emit: (value: string, isFirst: boolean) => Promise<void>;
 }
 
 /** `step` says that it has not begun, and must be asked for again. */
@@ -45,33 +51,54 @@ export type AttemptEnd =
   | Extract<StepEvent, { readonly type: "backoff" }>
   | { readonly type: "settle"; readonly key: string; readonly outcome: StepOutcome };
 
+/** An aborted attempt has this long to return, so that what follows does not overtake it. */
+export const returnMs = 5000;
+
+/** The `key` that the attempts of a step get. */
+export function attemptKeyOf({
+  workflow,
+  id,
+  key,
+  generation,
+}: Pick<AttemptPlace, "workflow" | "id" | "key" | "generation">): string {
+  const { name, count } = partsOfKey(key);
+  const parts = [workflow, id, name, generation === 0 ? String(count) : `${generation}.${count}`];
+  return parts.map((part) => encodeURIComponent(part.toWellFormed())).join("/");
+}
+
 /** Calls `ended` once, unless the attempt is aborted before. */
 export function beginAttempt(
   { perform, attempts, backoffMs, timeoutMs, context }: StepCode,
-  { workflow, id, key, attempt, errors, time, mayStart }: AttemptPlace,
+  place: AttemptPlace,
   ended: (event: AttemptEnd) => void,
 ): Attempt {
-  const { name, count } = partsOfKey(key);
+  const { workflow, id, key, attempt, trace, errors, time, mayStart } = place;
+  const { name } = partsOfKey(key);
   const aborted = new AbortController();
   const returned = new Wait();
   const fire = (reason: unknown): void => context.runInAsyncScope(() => aborted.abort(reason));
   let isOver = false;
   let isInterrupted = false;
+  let hasEmitted = false;
+  let stoppedBy: string | undefined;
   const end = (event?: AttemptEnd): void => {
     if (isOver) return;
     isOver = true;
     stopTimer?.();
     if (event !== undefined) ended(event);
   };
+  const settle = (value: string): void =>
+    end({ type: "settle", key, outcome: stoppedBy === undefined ? { value } : { value, signal: stoppedBy } });
   const fail = (thrown: unknown, isFinal = isFinalError(thrown)): void => {
     if (isInterrupted) return end();
+    if (stoppedBy !== undefined) return settle("");
     const outcome = failureOf(thrown, errors);
     if (isFinal || attempt >= attempts) end({ type: "settle", key, outcome });
     else end({ type: "backoff", key, error: outcome.error, backoffMs });
   };
   const succeed = (result: unknown): void => {
     try {
-      end({ type: "settle", key, outcome: { value: encodeValue(`the result of the step ${name}`, result) } });
+      settle(encodeValue(`the result of the step ${name}`, result));
     } catch (failure) {
       // The step has had its effect, and another attempt would return the same.
       fail(failure, true);
@@ -82,10 +109,16 @@ export function beginAttempt(
     fail(error);
     fire(error);
   };
-  const stopTimer = timeoutMs === undefined ? undefined : time.every(timeoutMs, timeOut);
+  let stopTimer = timeoutMs === undefined ? undefined : time.every(timeoutMs, timeOut);
   const given: StepAttempt = {
-    key: [workflow, id, name, String(count)].map((part) => encodeURIComponent(part.toWellFormed())).join("/"),
+    key: attemptKeyOf(place),
     attempt,
+    emit(value) {
+      if (isOver) return Promise.resolve();
+      const room = place.emit(encodeValue("an event", value), !hasEmitted);
+      hasEmitted = true;
+      return room;
+    },
     // Node creates a signal when it is first used, which takes longer than a short step.
     get signal() {
       return aborted.signal;
@@ -93,7 +126,10 @@ export function beginAttempt(
   };
   const begin = (): unknown => {
     if (isOver || isInterrupted) return end();
-    return mayStart() ? perform(given) : end({ type: "step", key });
+    if (stoppedBy !== undefined) return settle("");
+    if (!mayStart()) return end({ type: "step", key });
+    const attributes = { "synod.workflow": workflow, "synod.run": id, "synod.attempt": attempt };
+    return traceAttempt(`step ${name}`, attributes, trace, () => perform(given));
   };
   // The caller is in the middle of an answer of its session, which the step may use, too.
   void inContext(context, begin)
@@ -107,5 +143,11 @@ export function beginAttempt(
     isInterrupted = true;
     fire(reason);
   };
-  return { hasTimeout: timeoutMs !== undefined, abort, interrupt, returned };
+  const stop = (until: string): void => {
+    stoppedBy = until;
+    stopTimer?.();
+    stopTimer = time.every(returnMs, () => settle(""));
+    fire(new Cancelled({ reason: `the run has got the signal ${until}` }));
+  };
+  return { hasTimeout: timeoutMs !== undefined, abort, interrupt, stop, returned };
 }

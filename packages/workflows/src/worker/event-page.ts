@@ -16,6 +16,7 @@ export function firstPageOf(events: readonly StepEvent[]): StepEvent[] {
 function contentOf(event: StepEvent): string | undefined {
   if (event.type === "call" || event.type === "child") return event.input;
   if (event.type === "signal") return event.names?.join();
+  if (event.type === "emit") return event.values.join();
   if (event.type === "output") return event.value;
   return event.type === "settle" ? event.outcome?.value : undefined;
 }

@@ -12,8 +12,9 @@ import { cancelledError } from "../machine/cancel.ts";
 import { inputKey } from "../machine/history.ts";
 import type { Ending, News, Receipt, RunReport, StepEvent } from "../machine/history.ts";
 import { workflows } from "../machine/workflows.ts";
-import { beginAttempt, type Attempt, type AttemptEnd } from "./attempt.ts";
+import { beginAttempt, returnMs, type Attempt, type AttemptEnd } from "./attempt.ts";
 import type { History } from "./clean-up.ts";
+import { Emissions } from "./emissions.ts";
 import { firstPageOf } from "./event-page.ts";
 import { areSteps, type FirstSteps } from "./first-steps.ts";
 import { giveCancel, type Finished } from "./give-cancel.ts";
@@ -50,8 +51,6 @@ export interface Hold {
 
 /** The longest delay of Node's timers. */
 const maxDelayMs = 2 ** 31 - 1;
-/** A clean-up waits this long for aborted attempts, so that it does not overtake what it is to undo. */
-const defaultAbortMs = 5000;
 /** After a pause or a failure, attempts without a timeout are aborted after this time. They may wait for nothing else. */
 const lateMs = 600_000;
 
@@ -69,6 +68,9 @@ export class Execution {
   #news: News = { arrivals: [] };
   #stopDueTimer: (() => void) | undefined;
   readonly #attempts = new Map<string, Attempt>();
+  /** The keys of the steps whose `until` has come. */
+  #stopped: Set<string> | undefined;
+  #emissions: Emissions | undefined;
   /** The run is paused or has failed, and the instance stays only for the attempts under way. */
   #isLate = false;
   #stopLateTimer: (() => void) | undefined;
@@ -123,6 +125,7 @@ export class Execution {
       this.#stopLateTimer?.();
       this.#stopDueTimer?.();
       if (this.hasAttempts) this.#abortAttempts(notAwaited());
+      this.#emissions?.close();
     }
   }
 
@@ -158,10 +161,22 @@ export class Execution {
 
   #hear(news: News): void {
     this.#news = news;
+    news.stops?.forEach((key) => this.#stop(key));
     this.#stopDueTimer?.();
     this.#stopDueTimer = undefined;
     if (news.dueInMs === undefined) return;
     this.#stopDueTimer = this.#instance.link.time.every(Math.min(news.dueInMs, maxDelayMs), () => this.alert());
+  }
+
+  #stop(key: string): void {
+    const { ask } = this.#replay.pending.get(key) ?? {};
+    if (ask?.type !== "step" || this.#stopped?.has(key) === true) return;
+    const { until: signal = "" } = ask;
+    const attempt = this.#attempts.get(key);
+    (this.#stopped ??= new Set()).add(key);
+    if (attempt !== undefined) attempt.stop(signal);
+    else if (this.#replay.ending === undefined && !this.#ended.some((each) => each.key === key))
+      this.#ended.push({ key, outcome: { value: "", signal } });
   }
 
   *#trial(history: History): Routine<Replay> {
@@ -172,10 +187,10 @@ export class Execution {
 
   *#start(replay: Replay, stored: StoredSteps): Routine<void> {
     const { definition, closing } = this.#instance;
-    const { id, token } = this.#run;
+    const { id, token, generation } = this.#run;
     const input = yield* this.#input(replay);
     if (input === undefined) return;
-    const start = { id, token, input: decodeData(input), closing };
+    const start = { id, token: generation === 0 ? token : `${token}.${generation}`, input: decodeData(input), closing };
     yield* replay.catchUp(stored, () => performRun(definition, start, replay));
   }
 
@@ -259,9 +274,15 @@ export class Execution {
     this.#revision += 1;
     this.#replay.confirm(events, this.#revision);
     if (status !== "held") return status;
+    this.#emissions?.confirm(events);
     this.#hear(receipt);
     if (report.staysOn === true) this.#stayOn();
-    for (const { type, key } of events) if (type === "step") this.#attempt(key);
+    for (const { type, key } of events) {
+      const pending = type === "step" ? this.#replay.pending.get(key) : undefined;
+      if (pending === undefined) continue;
+      if (receipt.deferred?.includes(key) === true) pending.isWaiting = true;
+      else this.#attempt(key, receipt.rated?.includes(key));
+    }
     return "held";
   }
 
@@ -278,24 +299,35 @@ export class Execution {
     return "held";
   }
 
-  #attempt(key: string): void {
+  /** @param isRated whether the machine must hear when it has begun */
+  #attempt(key: string, isRated = false): void {
     const { link, definition, closing } = this.#instance;
     const pending = this.#replay.pending.get(key);
     if (pending?.code === undefined || this.#replay.ending !== undefined || this.#hold.lost.aborted) return;
+    if (this.#stopped?.has(key) === true) return;
     if (closing.aborted && !(pending.code.isLate && this.hasAttempts)) return;
     const place = {
       workflow: definition.name,
       id: this.#run.id,
       key,
+      generation: this.#run.generation,
       attempt: pending.failures + 1,
+      trace: this.#run.trace,
       errors: definition.errors,
       time: link.time,
-      mayStart: this.#hold.mayStart,
+      mayStart: (): boolean => {
+        // The step is called after this, so the report must wait for a later turn.
+        if (isRated) link.soon(() => this.#attempts.get(key) === attempt && this.#add([{ type: "begun", key }]));
+        return this.#hold.mayStart();
+      },
+      emit: (value: string, isFirst: boolean) =>
+        (this.#emissions ??= new Emissions(link, (events) => this.#add(events))).add(key, value, isFirst),
     };
     const ended = (event: AttemptEnd): void => {
       this.#attempts.delete(key);
+      if (this.#emissions !== undefined) this.#replay.events = this.#replay.events.concat(this.#emissions.take());
       if (event.type === "settle") this.#ended.push(event);
-      else if (event.type === "step") this.#replay.events.push(event);
+      else if (event.type === "step") this.#replay.events.push({ ...pending.ask, key });
       else {
         pending.failures = place.attempt;
         pending.isWaiting = true;
@@ -303,7 +335,13 @@ export class Execution {
       }
       this.#changed.end();
     };
-    this.#attempts.set(key, beginAttempt(pending.code, place, ended));
+    const attempt = beginAttempt(pending.code, place, ended);
+    this.#attempts.set(key, attempt);
+  }
+
+  #add(events: readonly StepEvent[]): void {
+    this.#replay.events = this.#replay.events.concat(events);
+    this.#changed.end();
   }
 
   #stayOn(): void {
@@ -322,7 +360,7 @@ export class Execution {
   /** The run is then loaded again, with its cancel. */
   *#abortForCancel(): Routine<"stale"> {
     const { link, definition } = this.#instance;
-    const { abortMs = defaultAbortMs } = link;
+    const { abortMs = returnMs } = link;
     const attempts = [...this.#attempts.values()];
     const reason = cancelledError({ workflow: definition.name, id: this.#run.id });
     for (const { interrupt } of attempts) interrupt(reason);

@@ -21,5 +21,7 @@ export class FirstSteps {
 }
 
 export function areSteps(events: readonly StepEvent[], keys: readonly string[]): boolean {
-  return events.length === keys.length && events.every(({ type, key }, at) => type === "step" && key === keys[at]);
+  // The machine must hear of limits and of `until` before an attempt begins.
+  const isPlain = (event: StepEvent): boolean => event.type === "step" && (event.flow ?? event.until) === undefined;
+  return events.length === keys.length && events.every((event, at) => isPlain(event) && event.key === keys[at]);
 }

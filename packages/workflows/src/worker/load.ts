@@ -24,7 +24,7 @@ export function* loadRun(
   for (let cursor = start; ;) {
     const page = yield* read(cursor);
     if (page === undefined) return undefined;
-    const isOther = before !== undefined && page.token !== before.token;
+    const isOther = before !== undefined && (page.token !== before.token || page.generation !== before.generation);
     const hasMoved = open.length > 0 && page.revision !== before?.revision;
     history = isOther ? [] : history.concat(decodeEntries(page.history).slice(cursor.position - page.first));
     open = isOther || hasMoved ? [] : open.concat(page.open);

@@ -13,10 +13,19 @@ export interface Question {
   readonly code?: StepCode;
 }
 
+/** What the function returns in order to begin again. */
+export class Continuation {
+  readonly input: string;
+
+  constructor(input: string) {
+    this.input = input;
+  }
+}
+
 /** A question whose outcome the function has not got. */
 export interface Pending extends Question, PromiseWithResolvers<unknown> {
   failures: number;
-  /** The machine has the next word: an outcome, or the end of a backoff. */
+  /** The machine has the next word: an outcome, the end of a backoff, or a permit. */
   isWaiting: boolean;
   /** For a wait: whether the machine is to offer it signals. */
   isListening: boolean;

@@ -8,11 +8,11 @@ import { messageOf } from "@synod/replica/internal";
 import { failureOf } from "../machine/failure.ts";
 import { cancelKey, partsOfKey, startKeyOf, stepKeyOf } from "../machine/history.ts";
 import type { Arrival, Ask, Checked, Ending, OpenStep, StepEvent, StepOutcome } from "../machine/history.ts";
-import { encodeValue } from "../machine/limits.ts";
+import { encodeValue, longRun } from "../machine/limits.ts";
 import { divergence, missingChange } from "./divergence.ts";
 import { failedChildrenIn, Failures, partsOf } from "./failures.ts";
 import { PromiseGraph } from "./promise-graph.ts";
-import type { Pending, Question } from "./question.ts";
+import { Continuation, type Pending, type Question } from "./question.ts";
 import { SignalWaits } from "./signal-waits.ts";
 import { valueOf, type Sent } from "./values.ts";
 
@@ -46,6 +46,8 @@ const facts: ReadonlySet<StepEvent["type"]> = new Set([
   "changed",
   "cancel",
   "retract",
+  "emit",
+  "begun",
 ]);
 /** The events that add an entry to the history. */
 const entries: ReadonlySet<StepEvent["type"]> = new Set(["settle", "take", "changed", "cancel"]);
@@ -73,6 +75,8 @@ export class Replay {
   readonly #waits = new SignalWaits(this.promises);
   readonly #failures = new Failures();
   #questions = 0;
+  /** The size of the outcomes that the function has got. */
+  #givenBytes = 0;
   #isInTurn = false;
   /** The error that the function has got for its cancel. */
   #cancel: Error | undefined;
@@ -87,6 +91,10 @@ export class Replay {
   /** Whether the history keeps all that the function has got. A retry removes the failures that no question has followed. */
   get isSettled(): boolean {
     return this.ending === undefined && this.#questions > this.#failures.lastQuestions;
+  }
+
+  get isLong(): boolean {
+    return this.#questions >= longRun.steps || this.#givenBytes >= longRun.sizeBytes;
   }
 
   get isCancelled(): boolean {
@@ -166,7 +174,7 @@ export class Replay {
     if (this.#waits.has(key) && !pending.isListening) return;
     if (outcome === undefined) {
       pending.isWaiting = false;
-      this.events.push({ type: "step", key });
+      this.events.push({ ...pending.ask, key });
     } else if (offer === undefined) yield* this.#give(key, outcome, { type: "settle", key });
     else yield* this.#give(key, outcome, { type: "take", key, name: offer.name, order: offer.order }, offer.checked);
   }
@@ -254,13 +262,12 @@ export class Replay {
     return pending.promise;
   }
 
-  /** A step that is open, and not in a backoff, begins again. */
-  #reopen(pending: Pending, { key, failures = 0, until, isListening = false, lacksId }: OpenStep): void {
+  /** A step that is open, and waits for neither a backoff nor a permit, begins again. */
+  #reopen(pending: Pending, { key, failures = 0, until, limit, isListening = false, lacksId }: OpenStep): void {
     pending.failures = failures;
     pending.isListening = isListening;
-    pending.isWaiting = pending.ask.type !== "step" || until !== undefined;
-    if (!pending.isWaiting) this.events.push({ type: "step", key });
-    if (lacksId === true) this.events.push({ ...pending.ask, key });
+    pending.isWaiting = pending.ask.type !== "step" || until !== undefined || limit !== undefined;
+    if (!pending.isWaiting || lacksId === true) this.events.push({ ...pending.ask, key });
   }
 
   #mayAct(): boolean {
@@ -284,6 +291,7 @@ export class Replay {
     const { value } = accepted;
     if (event !== undefined) this.events.push(event);
     if (accepted.isNew) this.events.push({ type: "output", key, value });
+    this.#givenBytes += value.length;
     this.pending.delete(key);
     this.#waits.delete(key);
     let act: () => void;
@@ -357,6 +365,10 @@ export class Replay {
     if ("thrown" in conclusion) return this.#fail(conclusion.thrown);
     // A helper has failed, and the function has forgotten to await it.
     for (const error of this.promises.unhandled) return this.#fail(error);
+    if (conclusion.result instanceof Continuation) {
+      this.ending = { type: "end", outcome: { value: conclusion.result.input }, continues: true };
+      return;
+    }
     try {
       this.ending = { type: "end", outcome: { value: encodeValue("the result of a run", conclusion.result) } };
     } catch (error) {

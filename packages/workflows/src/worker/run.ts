@@ -1,17 +1,19 @@
 /** The `run` of a workflow's function. It checks the arguments, and turns each call into a question to the replay. */
-import { requireKnown } from "@synod/calls/internal";
-import { defaultJobSettings } from "@synod/jobs/internal";
+import { requireKnown, type Known } from "@synod/calls/internal";
+import { defaultJobSettings, ticketOf } from "@synod/jobs/internal";
+import { flowOptions } from "@synod/jobs/internal/worker";
 import { requireText, requireWhole, type MachineDefinition } from "@synod/machines/internal";
 import { AsyncResource } from "node:async_hooks";
-import type { StepOutcome } from "../machine/history.ts";
+import type { Ask, StepOutcome } from "../machine/history.ts";
 import { encodeValue, workflowLimits } from "../machine/limits.ts";
-import type { Question } from "./question.ts";
+import { Continuation, type Question } from "./question.ts";
 import type { Replay } from "./replay.ts";
 import type { Definition, EngineRun, SignalSchemas, StepAttempt, StepOptions } from "./types.ts";
 import { outputFor, schemaOfSignal, valueOf } from "./values.ts";
 
 export interface RunStart {
   readonly id: string;
+  /** The ids of its children begin with this. */
   readonly token: string;
   readonly input: unknown;
   readonly closing: AbortSignal;
@@ -23,12 +25,20 @@ type Perform = (attempt: StepAttempt) => unknown;
 const maxTimeoutMs = 2 ** 31 - 1;
 /** The names of a wait for several signals are cut to this length in its key. */
 const maxNamesLength = 300;
+const stepOptions: Known<StepOptions> = {
+  attempts: true,
+  backoffMs: true,
+  timeoutMs: true,
+  until: true,
+  ...flowOptions,
+};
 
 /** Runs the function. Steps and calls whose `await` was forgotten still run to their end. */
 export async function performRun(definition: Definition, start: RunStart, replay: Replay): Promise<unknown> {
   const { errors, signals } = definition;
   const effects: Promise<unknown>[] = [];
   let children = 0;
+  let continuation: Continuation | undefined;
   const askEffect = (question: Question): Promise<unknown> => {
     const promise = replay.ask(question);
     effects.push(promise);
@@ -38,16 +48,23 @@ export async function performRun(definition: Definition, start: RunStart, replay
   const step = (name: string, perform: Perform, options: StepOptions, isLate: boolean): Promise<unknown> => {
     requireText("step", name);
     if (typeof perform !== "function") throw new TypeError(`step: expected a function, got ${typeof perform}`);
-    requireKnown("step", options, { attempts: true, backoffMs: true, timeoutMs: true });
+    requireKnown("step", options, stepOptions);
     const { attempts = defaultJobSettings.attempts, backoffMs = defaultJobSettings.backoffMs, timeoutMs } = options;
     requireWhole("attempts", attempts, 1, 1_000_000);
     requireWhole("backoffMs", backoffMs, 0);
     if (timeoutMs !== undefined) requireWhole("timeoutMs", timeoutMs, 1, maxTimeoutMs);
     const code = { perform, attempts, backoffMs, timeoutMs, isLate, context: new AsyncResource("synod.step") };
-    return askEffect({ name, ask: { type: "step" }, read, code });
+    return askEffect({ name, ask: stepAsk(options, signals), read, code });
   };
   const run = {
     id: start.id,
+    get isLong() {
+      return replay.isLong;
+    },
+    continueWith(value: unknown) {
+      continuation = new Continuation(encodeValue("the input of a run", value));
+      return Promise.resolve(continuation);
+    },
     closing: start.closing,
     pause(error: string) {
       replay.pause(error);
@@ -78,6 +95,8 @@ export async function performRun(definition: Definition, start: RunStart, replay
       requireKnown("start", options, { id: true });
       const { id = `${start.token}-${++children}` } = options;
       requireText("id", id, workflowLimits.idLength);
+      if (id === start.id && workflow.name === definition.name)
+        throw new RangeError(`the run ${id} cannot be its own child; to begin again, return run.continueWith(input)`);
       const question = {
         name: workflow.name,
         ask: { type: "child", id, input: encodeValue("the input of a run", value) },
@@ -95,8 +114,25 @@ export async function performRun(definition: Definition, start: RunStart, replay
   };
   // The types of results follow from the functions and definitions that have made them.
   const result = await definition.perform(run as unknown as EngineRun, start.input);
+  if (continuation !== undefined && result !== continuation)
+    throw new TypeError("the function has called run.continueWith, but returns something else; return what it gives");
   for (const effect of effects) if (!replay.promises.isAwaited(effect)) await effect;
   return result;
+}
+
+function stepAsk({ until, concurrency, rate, priority }: StepOptions, signals: SignalSchemas | undefined): Ask {
+  if (until !== undefined) {
+    requireText("until", until);
+    schemaOfSignal(signals, until);
+  }
+  if (ticketOf({ concurrency, rate, priority }) === undefined)
+    return until === undefined ? { type: "step" } : { type: "step", until };
+  // The function may change its objects before the report leaves.
+  return {
+    type: "step",
+    until,
+    flow: { concurrency: concurrency && { ...concurrency }, rate: rate && { ...rate }, priority },
+  };
 }
 
 function waitFor(

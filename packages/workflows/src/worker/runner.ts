@@ -5,7 +5,8 @@ import { QuotaExceeded, type AnswerOf } from "@synod/machines/internal";
 import { cancelledError } from "../machine/cancel.ts";
 import type { Lineage } from "../machine/deploys.ts";
 import { encodeEntry, inputEntry, type StepOutcome } from "../machine/history.ts";
-import type { RunPage, RunPosition, TakenRun } from "../machine/reads.ts";
+import type { RunPage, TakenRun } from "../machine/reads.ts";
+import type { RunPosition } from "../machine/run-lists.ts";
 import type { NewRun } from "../machine/runs.ts";
 import { workflows, type Started, type StartRequest } from "../machine/workflows.ts";
 import { Execution, type ExecutionEnd, type Hold, type Instance } from "./execution.ts";
@@ -69,7 +70,9 @@ export class WorkflowRunner {
   claim(run: NewRun): OwnStart | undefined {
     const claim = this.#loop?.claim();
     if (claim === undefined) return undefined;
-    const taker = { ...claim.worker, code: this.#definition.code, firstSteps: this.#firstSteps.expected };
+    // A rate must hear when the first steps begin.
+    const firstSteps = run.rate === undefined ? this.#firstSteps.expected : [];
+    const taker = { ...claim.worker, code: this.#definition.code, firstSteps };
     return {
       request: { ...run, taker },
       answered(answer) {
@@ -78,7 +81,7 @@ export class WorkflowRunner {
         claim.answered({ task: { id: run.id, hold, token, page: firstPage(run, token, hold, taker) }, term });
       },
       failed(failure) {
-        if (hasNotRun(failure) || failure instanceof QuotaExceeded) claim.answered(undefined);
+        if (hasNotRun(failure) || failure instanceof QuotaExceeded || isBadOption(failure)) claim.answered(undefined);
         else claim.unanswered();
       },
     };
@@ -131,15 +134,16 @@ export class WorkflowRunner {
   }
 
   /** Returns the result, if the run completes. */
-  *#work({ id, token, page }: TakenRun, hold: Hold): Routine<StepOutcome | undefined> {
+  *#work({ id, token, generation: continuations = 0, page }: TakenRun, hold: Hold): Routine<StepOutcome | undefined> {
     const link = this.#link;
     const { lost } = hold;
+    const history = `${token} ${continuations}`;
     let status: ExecutionEnd | undefined;
     let finished: readonly Finished[] = [];
     let isMisguessed = false;
     for (let given = page; !lost.aborted; given = undefined) {
       try {
-        const replay = this.#waiting.take(token) ?? this.#newReplay(id);
+        const replay = this.#waiting.take(history) ?? this.#newReplay(id);
         const isKept = replay.revision > 0;
         const generation = link.generation?.();
         const loaded = yield* this.#load(id, replay, given, lost);
@@ -153,7 +157,7 @@ export class WorkflowRunner {
         status = yield* this.#perform(execution, id);
         finished = execution.finished;
         isMisguessed ||= status === "misguessed";
-        if (status === "waiting") this.#waiting.keep(token, replay);
+        if (status === "waiting") this.#waiting.keep(history, replay);
         if (status === "completed" && replay.ending?.type === "end") return replay.ending.outcome;
         if (status !== "stale" && status !== "overshot" && status !== "misguessed") return undefined;
       } catch (failure) {
@@ -253,9 +257,13 @@ export class WorkflowRunner {
   }
 }
 
+function isBadOption(failure: unknown): boolean {
+  return failure instanceof TypeError || failure instanceof RangeError;
+}
+
 /** What the machine has stored of a run that this instance has started and taken. */
 function firstPage(
-  { id, input, checked }: NewRun,
+  { id, input, checked, tags = {}, trace }: NewRun,
   token: string,
   hold: number,
   { code, firstSteps }: NonNullable<StartRequest["taker"]>,
@@ -263,6 +271,7 @@ function firstPage(
   const open = firstSteps.map((key, number) => ({ key, number, startedAt: 0 }));
   const history = encodeEntry(inputEntry(input, checked, code));
   const summary = { id, state: "running", startedAt: 0, endedAt: undefined, error: undefined } as const;
-  const nothing = { outcome: undefined, isCancelling: false, news: undefined, signals: [], next: undefined };
-  return { ...summary, token, hold, revision: 1, expectedBy: code, open, history, first: 0, ...nothing };
+  const nothing = { outcome: undefined, isCancelling: false, news: undefined, signals: 0, next: undefined };
+  const family = { tags, trace, generation: 0, parent: undefined, limit: undefined };
+  return { ...summary, token, hold, revision: 1, expectedBy: code, open, history, first: 0, ...family, ...nothing };
 }

@@ -1,5 +1,12 @@
 /** What the function of a workflow sees, and the options of a workflow. */
-import type { AnswerOf, ErrorClasses, InputOf, MachineDefinition, NamesOf } from "@synod/machines/internal";
+import type {
+  AnswerOf,
+  ErrorClasses,
+  FlowOptions,
+  InputOf,
+  MachineDefinition,
+  NamesOf,
+} from "@synod/machines/internal";
 import type { SchemaOf, StandardSchema } from "@synod/machines/internal";
 
 /** A Standard Schema for each signal. */
@@ -22,13 +29,15 @@ export interface WorkflowOptions<Data = unknown, Input = Data, Signals extends S
   readonly onError?: ((error: unknown, run?: { readonly id: string }) => unknown) | undefined;
 }
 
-export interface StepOptions {
+export interface StepOptions extends FlowOptions {
   /** After this many failed attempts, the step throws the last error; 5 by default. A FinalError ends them at once. */
   readonly attempts?: number | undefined;
   /** The shortest pause after the first failed attempt; 1000 by default. It doubles with each attempt, up to an hour. */
   readonly backoffMs?: number | undefined;
   /** An attempt that takes longer fails with StepTimeout; no limit by default. */
   readonly timeoutMs?: number | undefined;
+  /** This signal aborts the step, also if it has come before. The step gives what its attempt then returns within 5 s, or undefined. */
+  readonly until?: string | undefined;
 }
 
 export interface StepAttempt {
@@ -36,8 +45,10 @@ export interface StepAttempt {
   readonly key: string;
   /** 1 for the first attempt. One that its instance did not survive is repeated with the same number. */
   readonly attempt: number;
-  /** Fires at the timeout, at a cancel, when the run is completed, and when this instance has lost it. */
+  /** Fires at the timeout, at a cancel, at `until`, when the run is completed, and when this instance has lost it. */
   readonly signal: AbortSignal;
+  /** Adds plain data to the events of the run. It does not wait until they are stored, unless too many others are not. */
+  readonly emit: (value: unknown) => Promise<void>;
 }
 
 export interface StartedRun<Result> {
@@ -85,6 +96,20 @@ interface WaitForKnown<Signals> {
   ): Promise<OutputOf<Signals[Name]> | undefined>;
 }
 
+interface Step<Signals> {
+  <Result>(
+    name: string,
+    perform: (attempt: StepAttempt) => Result,
+    options?: StepOptions & { readonly until?: undefined },
+  ): Promise<Awaited<Result>>;
+  <Result>(
+    name: string,
+    perform: (attempt: StepAttempt) => Result,
+    options: StepOptions & { readonly until: keyof Signals },
+  ): Promise<Awaited<Result> | undefined>;
+  <Result>(name: string, perform: (attempt: StepAttempt) => Result, options?: StepOptions): Promise<Awaited<Result>>;
+}
+
 /** The input may be left out if the function takes none. */
 export type InputAnd<Input, Options> = undefined extends Input
   ? [input?: Input, options?: Options]
@@ -96,12 +121,10 @@ export type InputAnd<Input, Options> = undefined extends Input
  */
 export interface Run<Signals extends SignalSchemas = SignalSchemas> {
   readonly id: string;
+  /** True from 1000 steps or 4 MiB of results on. It is time for `continueWith` then. */
+  readonly isLong: boolean;
   /** Runs a function until it succeeds, and stores its result, which must be plain data. The function must not use `run`. */
-  readonly step: <Result>(
-    name: string,
-    perform: (attempt: StepAttempt) => Result,
-    options?: StepOptions,
-  ) => Promise<Awaited<Result>>;
+  readonly step: Step<Signals>;
   readonly sleep: (durationMs: number) => Promise<void>;
   /**
    * Takes the next signal with this name, which may have come before. Resolves with undefined after the timeout. With a list of
@@ -121,6 +144,8 @@ export interface Run<Signals extends SignalSchemas = SignalSchemas> {
     workflow: { readonly name: string; readonly start: (...given: Given) => Promise<StartedRun<Result>> },
     ...input: InputAnd<NoInfer<Given[0]>, { readonly id?: string | undefined }>
   ) => Promise<StartedRun<Result>>;
+  /** Return this to begin again with an empty history. The run keeps its id, tags, events, children and the signals that it has not taken. */
+  readonly continueWith: (input?: unknown) => Promise<never>;
   /** False in the runs that had passed this place before the call was added, and true in all others. */
   readonly changed: (name: string) => Promise<boolean>;
 }

@@ -8,7 +8,7 @@ const minSteps = 16;
 export class WaitingReplays {
   readonly #link: Link;
   readonly #maxRuns: number;
-  /** By the tokens of their runs, beginning with the one that has waited longest. */
+  /** By the tokens and generations of their runs, beginning with the one that has waited longest. */
   readonly #kept = new Map<string, { readonly replay: Replay; readonly generation: number | undefined }>();
 
   constructor(link: Link, maxRuns: number) {
@@ -17,17 +17,17 @@ export class WaitingReplays {
   }
 
   /** The machine must have stored all its events. */
-  keep(token: string, replay: Replay): void {
+  keep(history: string, replay: Replay): void {
     if (replay.position + replay.pending.size < minSteps) return;
-    this.#kept.set(token, { replay, generation: this.#link.generation?.() });
+    this.#kept.set(history, { replay, generation: this.#link.generation?.() });
     const [oldest = ""] = this.#kept.keys();
     if (this.#kept.size > this.#maxRuns) this.#kept.delete(oldest);
   }
 
   /** After a restore, the run may have another history than the function has got. */
-  take(token: string): Replay | undefined {
-    const kept = this.#kept.get(token);
-    this.#kept.delete(token);
+  take(history: string): Replay | undefined {
+    const kept = this.#kept.get(history);
+    this.#kept.delete(history);
     return kept?.replay.isSettled && kept.generation === this.#link.generation?.() ? kept.replay : undefined;
   }
 

@@ -11,63 +11,48 @@ import {
   Closed,
 } from "@synod/calls/internal";
 import type { CallOptions, QueryOptions, Known, ClientOf } from "@synod/calls/internal";
-import { decodeData } from "@synod/jobs/internal";
-import { checkInput, closeDeadlineOf, newId, reporterOf, requireFunction } from "@synod/jobs/internal/worker";
+import {
+  checkInput,
+  closeDeadlineOf,
+  flowOptions,
+  newId,
+  reporterOf,
+  requireFunction,
+  traceStart,
+} from "@synod/jobs/internal/worker";
 import type { CloseOptions } from "@synod/jobs/internal/worker";
-import { requireText, requireWhole, type StandardSchema } from "@synod/machines/internal";
+import { requireText, requireWhole, type NewRunOptions, type StandardSchema } from "@synod/machines/internal";
 import { partsOfKey } from "../machine/history.ts";
-import type { HistoryEntry, OpenStep, RunName, RunState, StepKind } from "../machine/history.ts";
+import type { RunName, RunState, StoredSignal } from "../machine/history.ts";
 import { defaultKeepMs, encodeSignal, encodeValue, workflowLimits } from "../machine/limits.ts";
-import type { RunList, RunPosition, RunSummary } from "../machine/reads.ts";
+import type { RunSummary } from "../machine/reads.ts";
+import type { RunList, RunPosition } from "../machine/run-lists.ts";
+import type { NewRun } from "../machine/runs.ts";
 import type { Started, workflows } from "../machine/workflows.ts";
 import { loadRun, type LoadedRun } from "./load.ts";
+import { runEvents, type RunEvent } from "./run-events.ts";
+import { runStatusOf, type RunStatus } from "./run-status.ts";
 import type { WorkflowRunner } from "./runner.ts";
 import type { Definition, InputAnd, Run, SignalSchemas, StartedRun, WorkflowOptions } from "./types.ts";
 import { check, codeOf, schemaOfSignal, valueOf } from "./values.ts";
 
-export interface StartOptions extends CallOptions {
-  /** Nothing is started if the workflow has a run with this id. So a call with an id can be repeated after a timeout. */
-  readonly id?: string | undefined;
-}
+export interface StartOptions extends NewRunOptions, CallOptions {}
 
 export interface CancelOptions extends CallOptions {
   /** Ends the run and its children at once. Their functions do not go on, so no `catch` or `finally` runs. */
   readonly force?: boolean | undefined;
 }
 
-/** Times are in milliseconds since 1970. */
-export interface StepStatus {
-  readonly kind: StepKind;
-  /** Empty for a sleep or a cancel, `machine.command` for a call, and the workflow for a child. */
-  readonly name: string;
-  readonly attempts: number;
-  /** Why its last failed attempt has failed. */
-  readonly error: string | undefined;
-  /** Whether it has ended with that error. */
-  readonly isFailed: boolean;
-  /** Whether it is a wait that has ended without its signal. */
-  readonly isTimedOut: boolean;
-  readonly startedAt: number;
-  readonly endedAt: number | undefined;
-  /** When its sleep, timeout or backoff ends. */
-  readonly until: number | undefined;
-}
-
-export interface RunStatus<Input = unknown, Result = unknown> extends RunSummary {
-  readonly input: Input;
-  /** Undefined unless it is completed. */
-  readonly result: Result | undefined;
-  /** The steps that have ended, in that order. */
-  readonly steps: readonly StepStatus[];
-  /** The steps that have not. A wait that is over is in neither list until an instance has continued the run. */
-  readonly waitsFor: readonly StepStatus[];
-  /** The names of the signals that it has got and not taken, beginning with the oldest. */
-  readonly signals: readonly string[];
+export interface EventOptions extends Pick<CallOptions, "signal"> {
+  /** The offset of the first event; by default that of the oldest one that the run has. */
+  readonly from?: number | undefined;
 }
 
 export interface RunListOptions extends QueryOptions {
   /** All states by default. */
   readonly state?: RunState | undefined;
+  /** Only the runs that have all of these. */
+  readonly tags?: NewRunOptions["tags"];
   readonly isNewestFirst?: boolean | undefined;
   /** Leaves out the runs that have started after this time, in milliseconds since 1970. */
   readonly startedUntil?: number | undefined;
@@ -87,6 +72,7 @@ export interface WorkflowOf {
 type SignalInput<Schema> = Schema extends StandardSchema<infer Input, unknown> ? Input : never;
 
 const states: readonly RunState[] = ["running", "waiting", "paused", "completed", "failed", "cancelled"];
+const startOptions: Known<StartOptions> = { id: true, tags: true, ...flowOptions, deadlineMs: true, signal: true };
 const knownOptions: Known<WorkflowOptions> = {
   concurrency: true,
   input: true,
@@ -143,23 +129,19 @@ export class Workflow<
 
   /** Resolves when the run is stored. Rejects with InvalidInput, QuotaExceeded, or as clients do. */
   async start(...[value, options = {}]: InputAnd<Input, StartOptions>): Promise<StartedRun<Result>> {
-    requireKnown("start", options, { id: true, deadlineMs: true, signal: true });
-    const { id = newId(), ...call } = options;
-    const run = { ...this.#named(id), input: encodeValue("the input of a run", value) };
+    requireKnown("start", options, startOptions);
+    const { id = newId(), tags, concurrency, rate, priority, ...call } = options;
+    const more =
+      (tags ?? concurrency ?? rate ?? priority) === undefined ? undefined : { tags, concurrency, rate, priority };
+    const run = { ...more, ...this.#named(id), input: encodeValue("the input of a run", value) };
     const schema = this.#definition?.input;
     const checking = schema && check(schema, run.input, `the workflow ${this.name}`);
     // Only an asynchronous schema is awaited, so that runs are stored in the order of the calls.
     const checked = checking instanceof Promise ? await checking : checking;
     const request = checked === undefined ? run : { ...run, checked };
-    const own = this.#worked?.runner.claim(request);
-    let started: Started;
-    try {
-      started = await this.#client.startRun(own?.request ?? request, call);
-    } catch (failure) {
-      own?.failed(failure);
-      throw failure;
-    }
-    own?.answered(started);
+    const started = await traceStart(`start ${this.name}`, { "synod.workflow": this.name, "synod.run": id }, (trace) =>
+      this.#start(trace === undefined ? request : { ...request, trace }, call),
+    );
     return { id, isDuplicate: started === false, result: () => this.result(id) };
   }
 
@@ -196,24 +178,40 @@ export class Workflow<
   async get(id: string, options?: QueryOptions): Promise<RunStatus<Input, Result> | undefined> {
     const run = await this.#load(id, options);
     if (run === undefined) return undefined;
-    const { state, startedAt, endedAt, error, outcome, signals } = run;
+    const signals = run.signals === 0 ? [] : await this.#signalsOf(run.token, options);
     // `start` and the function have stored these types.
-    const input = decodeData(run.input?.sent ?? run.input?.value ?? "") as Input;
-    const result = state === "completed" && outcome !== undefined ? (valueOf(outcome) as Result) : undefined;
-    const steps = run.history.flatMap(statusOf);
-    const waitsFor = run.open.filter(({ isOver }) => isOver !== true).flatMap(statusOf);
-    return { id, state, startedAt, endedAt, error, input, result, steps, waitsFor, signals };
+    return runStatusOf(run, signals) as RunStatus<Input, Result>;
+  }
+
+  /**
+   * What the steps of a run emit, in that order. It waits for further events until the run has ended, also while nodes fail. Rejects
+   * with RunNotFound, and with a RangeError if the run no longer has the event `from`.
+   */
+  events<Value = unknown>(id: string, options: EventOptions = {}): AsyncGenerator<RunEvent<Value>, void> {
+    requireKnown("events", options, { from: true, signal: true });
+    const cursor = { ...this.#named(id), from: options.from };
+    // The caller knows what its steps emit.
+    return leavable((signal) => runEvents(this.#client, cursor, signal), options.signal) as AsyncGenerator<
+      RunEvent<Value>,
+      void
+    >;
   }
 
   /** The runs in one state or in all, by default beginning with the oldest. It reads them in pages, and lists none twice. */
   list(options: RunListOptions = {}): AsyncGenerator<RunSummary, void> {
-    requireKnown("list", options, { ...queryOptions, state: true, isNewestFirst: true, startedUntil: true });
-    const { state, isNewestFirst, startedUntil, ...query } = options;
+    requireKnown("list", options, {
+      ...queryOptions,
+      state: true,
+      tags: true,
+      isNewestFirst: true,
+      startedUntil: true,
+    });
+    const { state, tags, isNewestFirst, startedUntil, ...query } = options;
     if (startedUntil !== undefined) requireWhole("startedUntil", startedUntil, 0, Number.MAX_SAFE_INTEGER);
     if (state !== undefined && !states.includes(state)) {
       throw new RangeError(`state: expected one of ${states.join(", ")}, got ${state}`);
     }
-    const wanted = { states: state === undefined ? states : [state], isNewestFirst, startedUntil };
+    const wanted = { states: state === undefined ? states : [state], tags, isNewestFirst, startedUntil };
     return leavable((signal) => this.#list(wanted, { ...query, signal }), query.signal);
   }
 
@@ -224,7 +222,7 @@ export class Workflow<
 
   /**
    * Fires the signals of the run's steps, and throws RunCancelled where its function waits, so that it can clean up. The same goes
-   * for its children. Resolves with false if there is no run under way, or if it is cleaning up already.
+   * for its descendants. Resolves with false if there is no run under way, or if it is cleaning up already.
    */
   async cancel(id: string, options: CancelOptions = {}): Promise<boolean> {
     requireKnown("cancel", options, { force: true, deadlineMs: true, signal: true });
@@ -271,6 +269,29 @@ export class Workflow<
     return this.close();
   }
 
+  async #start(request: NewRun, call: CallOptions): Promise<Started> {
+    const own = this.#worked?.runner.claim(request);
+    let started: Started;
+    try {
+      started = await this.#client.startRun(own?.request ?? request, call);
+    } catch (failure) {
+      own?.failed(failure);
+      throw failure;
+    }
+    own?.answered(started);
+    return started;
+  }
+
+  async #signalsOf(token: string, options: QueryOptions | undefined): Promise<StoredSignal[]> {
+    const all: StoredSignal[] = [];
+    for (;;) {
+      const last = all.at(-1);
+      const page = await this.#client.signals({ token, from: last && [last.name, last.order + 1] }, options);
+      if (page.length === 0) return all;
+      all.push(...page);
+    }
+  }
+
   #load(id: string, options: QueryOptions | undefined): Promise<LoadedRun | undefined> {
     const name = this.#named(id);
     return promiseOf(loadRun((cursor) => resultOf(this.#client.read({ ...name, ...cursor }, options))));
@@ -282,7 +303,7 @@ export class Workflow<
   }
 
   async *#list(
-    wanted: Pick<RunListOptions, "isNewestFirst" | "startedUntil"> & { readonly states: readonly RunState[] },
+    wanted: Pick<RunListOptions, "tags" | "isNewestFirst" | "startedUntil"> & { readonly states: readonly RunState[] },
     options: QueryOptions & { signal: AbortSignal },
   ): AsyncGenerator<RunSummary, void> {
     let from: RunPosition | undefined;
@@ -295,13 +316,4 @@ export class Workflow<
       from = page.next;
     } while (from !== undefined);
   }
-}
-
-function statusOf(step: Partial<HistoryEntry & OpenStep> & Pick<OpenStep, "key" | "startedAt">): StepStatus | [] {
-  const { key, failures = 0, lastError, error = lastError, startedAt, endedAt, until } = step;
-  const { kind, name } = partsOfKey(key);
-  if (kind === "start") return [];
-  const isInBackoff = kind === "step" && until !== undefined;
-  const ending = { isFailed: step.error !== undefined, isTimedOut: kind === "signal" && step.value === "" };
-  return { kind, name, attempts: failures + (isInBackoff ? 0 : 1), error, ...ending, startedAt, endedAt, until };
 }

@@ -151,7 +151,10 @@ export class Starter extends JobCaller {
   *#judgeSignals(name: RunName, known: Omit<EndedSignals, "stored">): Routine<void> {
     const { checker, reached } = this.#options;
     const query = { machine: workflows, name: "read", input: { ...name, position: 0 } } as const;
-    const stored = yield* this.#insist(() => until(this.link(), query, (page) => page?.signals ?? [], never));
+    const token = yield* this.#insist(() => until(this.link(), query, (page) => page?.token ?? "", never));
+    const inbox = { machine: workflows, name: "signals", input: { token } } as const;
+    const signals = yield* this.#insist(() => until(this.link(), inbox, (page) => page, never));
+    const stored = signals.toSorted((one, other) => one.order - other.order).map((signal) => signal.name);
     const mistake = mistakeInSignals({ ...known, stored });
     if (mistake !== undefined) checker.broken(`the run ${name.id} ${mistake}`);
     if (stored.length > 0) reached("workflows-signals-left");

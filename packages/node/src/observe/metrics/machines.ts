@@ -73,6 +73,14 @@ export const machineMetrics: readonly Metric[] = [
       ) ?? [],
   },
   {
+    name: "synod_limit_waiting",
+    type: "gauge",
+    help: "Jobs, runs and steps that wait for a limit, by its kind and key; only on the leader.",
+    read: (seen) =>
+      executorOf(seen)?.figures?.limiters.map(({ kind, key, waiting: value }) => ({ value, labels: { kind, key } })) ??
+      [],
+  },
+  {
     name: "synod_machine_state_bytes",
     type: "gauge",
     help: "The estimated memory of one machine; only on the leader.",
