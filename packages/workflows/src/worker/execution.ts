@@ -372,7 +372,10 @@ export class Execution {
     const unstored = this.#replay.events.flatMap((event) =>
       event.type === "settle" && event.outcome !== undefined ? { key: event.key, outcome: event.outcome } : [],
     );
-    this.finished = [...unstored, ...this.#ended].filter(({ outcome }) => outcome.error === undefined);
+    const emitted = this.#replay.events.filter(({ type }) => type === "emit");
+    this.finished = [...unstored, ...this.#ended]
+      .filter(({ outcome }) => outcome.error === undefined)
+      .map((each) => ({ ...each, emitted: emitted.filter(({ key }) => key === each.key) }));
     return "stale";
   }
 

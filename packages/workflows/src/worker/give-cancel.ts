@@ -1,6 +1,6 @@
 /** Gives a function its cancel, after the outcomes that it must know of, and spares a clean-up that has begun. */
 import type { Routine } from "@synod/calls/internal";
-import { partsOfKey, type Arrival, type StepOutcome } from "../machine/history.ts";
+import { partsOfKey, type Arrival, type StepEvent, type StepOutcome } from "../machine/history.ts";
 import { cleanUpOf, mayCleanUp, type History } from "./clean-up.ts";
 import type { Replay } from "./replay.ts";
 
@@ -8,6 +8,8 @@ import type { Replay } from "./replay.ts";
 export interface Finished {
   readonly key: string;
   readonly outcome: StepOutcome;
+  /** What it has emitted, and the machine does not have either. */
+  readonly emitted?: readonly StepEvent[];
 }
 
 interface CancelledRun {
@@ -33,9 +35,10 @@ export function* giveCancel(
     given.push({ key, outcome });
     yield* replay.receive({ key, outcome });
   }
-  for (const { key, outcome } of run.finished) {
+  for (const { key, outcome, emitted = [] } of run.finished) {
     if (!replay.pending.has(key) || replay.ending !== undefined) continue;
     given.push({ key, outcome });
+    replay.events = replay.events.concat(emitted);
     yield* replay.settle(key, outcome);
   }
   const { ending, pending } = replay;
