@@ -77,8 +77,8 @@ function figures(tables: QueueTables | undefined, nowMs: number): QueueFigures {
   return { queues: boundedFigures(all, isInTrouble, addQueues), limiters };
 }
 
-function isInTrouble({ dead, oldestWaitingMs = 0 }: QueueSummary): boolean {
-  return dead > 0 || oldestWaitingMs >= slowMs;
+function isInTrouble({ dead, retrying, oldestWaitingMs = 0 }: QueueSummary): boolean {
+  return dead + retrying > 0 || oldestWaitingMs >= slowMs;
 }
 
 function addQueues(one: QueueSummary, other: QueueSummary): QueueSummary {
@@ -89,6 +89,8 @@ function addQueues(one: QueueSummary, other: QueueSummary): QueueSummary {
     delayed: one.delayed + other.delayed,
     active: one.active + other.active,
     dead: one.dead + other.dead,
+    retrying: one.retrying + other.retrying,
+    unserved: one.unserved + other.unserved,
     oldestWaitingMs: (isOlder ? one : other).oldestWaitingMs,
   };
 }

@@ -3,7 +3,7 @@ export { boundedFigures } from "./machine/bounded-figures.ts";
 export { builtInQueues, builtInSchedules, type QueueFigures, type ScheduleFigures } from "./built-in.ts";
 export { decodeData, encodeData } from "./machine/job-data.ts";
 export type { TakenJob } from "./machine/job-line.ts";
-export { oldestWaitingMs, type JobPage, type QueueSummary } from "./machine/job-lists.ts";
+export { oldestWaitingMs, unservedOf, type JobPage, type QueueSummary } from "./machine/job-lists.ts";
 export { jobLimits } from "./limits.ts";
 export { defaultJobSettings, newJob, timerQueueOf, type NewJob } from "./machine/new-job.ts";
 export { queues } from "./machine/queues.ts";

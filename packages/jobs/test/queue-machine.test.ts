@@ -64,7 +64,7 @@ describe("a queue", () => {
       end(work({ wanted: 1 }), "failed");
       return Object(query("job", { queue, id: "a" })).stage;
     });
-    expect(stages).toEqual(["delayed", "delayed", "delayed", "delayed", "dead"]);
+    expect(stages).toEqual(["retrying", "retrying", "retrying", "retrying", "dead"]);
   });
 
   test("leaves an active job to its worker", () => {

@@ -60,13 +60,22 @@ function figures(tables: WorkflowTables | undefined, nowMs: number): Pick<BuiltI
   return { workflows: boundedFigures(all, isInTrouble, addWorkflows) };
 }
 
-function isInTrouble({ counts, oldestWaitingMs = 0 }: WorkflowSummary): boolean {
-  return counts.paused > 0 || counts.failed > 0 || oldestWaitingMs >= slowMs;
+function isInTrouble({ counts, retrying, oldestWaitingMs = 0 }: WorkflowSummary): boolean {
+  return counts.paused + counts.failed + retrying > 0 || oldestWaitingMs >= slowMs;
 }
 
 function addWorkflows(one: WorkflowSummary, other: WorkflowSummary): WorkflowSummary {
   const counts = { ...one.counts };
   for (const state of Object.keys(counts) as (keyof typeof counts)[]) counts[state] += other.counts[state];
   const { oldestWaitingMs } = (one.oldestWaitingMs ?? -1) > (other.oldestWaitingMs ?? -1) ? one : other;
-  return { name: "", counts, ready: one.ready + other.ready, active: one.active + other.active, oldestWaitingMs };
+  const sumOf = (field: "ready" | "active" | "retrying" | "unserved"): number => one[field] + other[field];
+  return {
+    name: "",
+    counts,
+    ready: sumOf("ready"),
+    active: sumOf("active"),
+    oldestWaitingMs,
+    retrying: sumOf("retrying"),
+    unserved: sumOf("unserved"),
+  };
 }

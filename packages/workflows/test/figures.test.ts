@@ -33,7 +33,16 @@ test("beyond 100 queues, those in trouble keep their names, and the others are a
   const { queues = [] } = takeFigures() ?? {};
   expect(queues).toHaveLength(101);
   expect(queues[0]).toMatchObject({ name: "synod/timers/shop", dead: 1 });
-  expect(queues.at(-1)).toEqual({ name: "", waiting: 51, delayed: 0, active: 0, dead: 0, oldestWaitingMs: 1000 });
+  expect(queues.at(-1)).toEqual({
+    name: "",
+    waiting: 51,
+    delayed: 0,
+    active: 0,
+    dead: 0,
+    retrying: 0,
+    unserved: 0,
+    oldestWaitingMs: 1000,
+  });
 });
 
 test("beyond 100 workflows, the runs of the others are added up", () => {

@@ -16,7 +16,7 @@ export async function jobsView(cluster: Source["cluster"], asked: Asked): Promis
   for await (const jobs of jobPages(cluster.clientOf(queues), range, asked.options)) {
     for (const job of jobs) {
       if (rows.length === pageRows) return { rows, counts, next: `${job.stage}.${job.position.join(".")}` };
-      const info = infoOf(job, range.state);
+      const info = infoOf(job);
       rows.push({ ...info, data: showLine(info.data) });
     }
   }
@@ -26,7 +26,7 @@ export async function jobsView(cluster: Source["cluster"], asked: Asked): Promis
 function startOf(asked: Asked): { readonly stage: string; readonly position: readonly [number, number] } | undefined {
   const from = asked.optional("from");
   if (from === undefined) return undefined;
-  const [, stage, rank, place] = /^([a-z]+)\.(\d{1,16})\.(-?\d{1,16})$/.exec(from) ?? [];
+  const [, stage, rank, place] = /^([a-z]+)\.(-?\d{1,16})\.(-?\d{1,16})$/.exec(from) ?? [];
   if (stage === undefined) throw new BadRequest("from: expected the next of an earlier page");
   return { stage, position: [Number(rank), Number(place)] };
 }

@@ -34,7 +34,7 @@ export const problemKinds = [
   ...["no-quorum", "no-leader", "no-commit", "down", "no-tolerance", "stopped", "apart", "behind", "different"],
   ...["slow-disk", "damaged", "full-disk", "quota", "certificate", "backup", "clock", "releases", "unchecked"],
   ...["heap", "migration", "stuck-call", "aborted-call", "old-job", "dead-letters", "paused-runs", "failed-runs"],
-  ...["index", "unserved-schedule"],
+  ...["index", "unserved-schedule", "retrying", "unserved"],
 ] as const;
 
 export interface Problem {

@@ -140,6 +140,22 @@ export function* jobProblems({ status }: AnsweringNode): Generator<Problem> {
     }),
     "Start an instance that has the handler or workflow, or check why the handler's last run does not end. Or use synod schedules remove.",
   );
+  const countsOf = (field: "retrying" | "unserved"): string[] => [
+    ...workflows.flatMap((each) => (each[field] > 0 ? `${each[field]} of ${nameOf("workflow", each.name)}` : [])),
+    ...queues.flatMap((each) => (each[field] > 0 ? `${each[field]} in ${nameOf("queue", each.name)}` : [])),
+  ];
+  yield* problemOf(
+    "retrying",
+    "runs or jobs have failed, and wait for their next attempt",
+    countsOf("retrying"),
+    "List them with --state retrying, and correct the cause. A retry then tries them at once.",
+  );
+  yield* problemOf(
+    "unserved",
+    "no instance works on runs or jobs that are ready",
+    countsOf("unserved"),
+    "Start an instance that defines the workflow, or a worker for the queue.",
+  );
   yield* problemOf(
     "dead-letters",
     "there are dead letters",

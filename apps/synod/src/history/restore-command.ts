@@ -17,7 +17,7 @@ import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
 import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
-import { createInterface } from "node:readline";
+import { isConfirmed } from "../confirmation.ts";
 import { explained, place, reach, refuse, type Place } from "../connection/reach.ts";
 import { timeFlag } from "../time-flag.ts";
 import { applyPlan, batchesOf, type Outcome } from "./apply-plan.ts";
@@ -68,7 +68,7 @@ const restorePrefix = Effect.fnUntraced(function* (asked: Asked) {
   if (plan.steps.length === 0) return yield* report("there is nothing to restore");
   const exactly = `${flagsOf(plan, asked)} --yes`;
   if (asked.dryRun) return yield* report(`nothing was changed; to apply this plan, use ${exactly}`);
-  if (!asked.yes && !(yield* isConfirmed(plan, asked))) {
+  if (!asked.yes && !(yield* isAccepted(plan, asked))) {
     return yield* new ProgramError({ message: `nothing was changed; to apply the plan, use ${exactly}` });
   }
   const outcome = yield* apply(restore, plan, saved !== undefined);
@@ -147,19 +147,9 @@ async function hasLease(client: KeyValueClient, id: bigint): Promise<boolean> {
 }
 
 /** Only a person who has seen the plan is asked. */
-function isConfirmed({ steps }: RestorePlan, { json: asJson }: Asked): Effect.Effect<boolean> {
-  if (asJson || process.stdin.isTTY !== true) return Effect.succeed(false);
-  return Effect.callback((resume) => {
-    process.stderr.write(`Change ${counted(steps.length, "key")}? Type yes: `);
-    const input = createInterface({ input: process.stdin, terminal: false });
-    let answer = "";
-    input.once("line", (line) => {
-      answer = line;
-      input.close();
-    });
-    input.once("close", () => resume(Effect.succeed(/^y(es)?$/i.test(answer.trim()))));
-    return Effect.sync(() => input.close());
-  });
+function isAccepted({ steps }: RestorePlan, { json: asJson }: Asked): Effect.Effect<boolean> {
+  if (asJson) return Effect.succeed(false);
+  return Effect.promise((signal) => isConfirmed(`Change ${counted(steps.length, "key")}?`, signal));
 }
 
 /** A plan of one transaction needs no file, because it takes effect completely or not at all. */

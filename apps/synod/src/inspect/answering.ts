@@ -2,6 +2,7 @@
 import { json, wholeNumber } from "@synod/cli/command-line";
 import { CommandFailed } from "@synod/cli/failure";
 import { print } from "@synod/cli/output";
+import { openLine } from "@synod/cli/progress-line";
 import type { RemoteCluster } from "@synod/client";
 import { fromReadableJson, NameNotFound } from "@synod/client/internal";
 import { showError } from "@synod/client/internal/prompt";
@@ -12,6 +13,7 @@ import * as Option from "effect/Option";
 import * as Argument from "effect/cli/Argument";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
+import { isConfirmed } from "../confirmation.ts";
 import { typedFlags } from "../node/flags.ts";
 import { cancellable } from "../connection/cancellable.ts";
 import { place, reach, type Place } from "../connection/reach.ts";
@@ -33,6 +35,9 @@ export interface Asking {
   readonly cluster: RemoteCluster;
   readonly options: { readonly signal: AbortSignal };
   readonly commandLine: CommandLine;
+  readonly showProgress: (text: string) => void;
+  /** False where nobody can be asked. */
+  readonly confirm: (question: string) => Promise<boolean>;
 }
 
 export const commonFlags = { json, ...place };
@@ -43,14 +48,19 @@ export function answering<Words>(answer: (asking: Asking, words: Words) => Promi
     // The others would be taken for settings.
     const flags = Object.fromEntries(Object.entries(words).filter(([name]) => name in place)) as Place;
     const cluster = yield* reach(flags).pipe(Effect.catch(({ message }) => refuse(message, 1, words.json)));
-    const reply = yield* cancellable((signal) =>
-      answer({ cluster, options: { signal }, commandLine: commandLinesWith(typedFlags(flags)) }, words).then(
+    const commandLine = commandLinesWith(typedFlags(flags));
+    const replyTo = (showProgress: Asking["showProgress"], signal: AbortSignal) => {
+      const confirm = async (question: string): Promise<boolean> => !words.json && isConfirmed(question, signal);
+      return answer({ cluster, options: { signal }, commandLine, showProgress, confirm }, words).then(
         (shown) => ({ answer: undefined, shown }),
         (failure: unknown) => ({
           refusal: messageOf(failure),
           code: failure instanceof NameNotFound ? notFoundCode : 1,
         }),
-      ),
+      );
+    };
+    const reply = yield* Effect.scoped(
+      Effect.flatMap(openLine(""), (show) => cancellable((signal) => replyTo(show, signal))),
     );
     if ("refusal" in reply) return yield* refuse(reply.refusal, reply.code, words.json);
     const { lines, data, next } = reply.shown;

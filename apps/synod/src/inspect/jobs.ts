@@ -1,17 +1,23 @@
-/** `synod jobs`: lists queues and their jobs, and retries or removes a job. */
+/** `synod jobs`: lists queues and their jobs, and retries or removes them. */
 import { NameNotFound } from "@synod/client/internal";
-import type { CompletedJob, JobInfo, JobState } from "@synod/jobs/internal/worker";
+import type { CompletedJob, JobInfo, JobListOptions } from "@synod/jobs/internal/worker";
 import * as Option from "effect/Option";
 import * as Command from "effect/cli/Command";
 import * as Flag from "effect/cli/Flag";
+import { showTime } from "../time-flag.ts";
 import { answering, commonFlags, described, firstOf, limitFlag, maxCompared, requireName, word } from "./answering.ts";
 import type { Asking } from "./answering.ts";
-import { fields, moreLines, shortData, showData, showDuration, showLimit, table } from "./text.ts";
+import { idOrFilter, onAll, requireIdOrFilter, yesFlag } from "./bulk-command.ts";
+import { fields, moreLines, shortData, showBackoff, showData, showDuration, showLimit, table } from "./text.ts";
 
 /** Those that need an operator come first. */
 const states = ["dead", "active", "waiting", "delayed"] as const;
 const queueWord = word("QUEUE", "The name of a queue");
 const jobWords = { queue: queueWord, id: word("ID", "The id of a job"), ...commonFlags };
+const stateFlag = Flag.Literals("state", [...states, "retrying"]).pipe(
+  Flag.withDescription("Only the jobs in this state. Those that are delayed after a failure are also retrying"),
+  Flag.optional,
+);
 
 interface JobName {
   readonly queue: string;
@@ -23,10 +29,19 @@ const queues = Command.make(
   commonFlags,
   answering(async ({ cluster, options }) => {
     const all = await cluster.inspect().queues(options);
-    const rows = all.map(({ name, waiting, delayed, active, dead, oldestWaitingMs: waitedMs }) => {
-      return [name, waiting, delayed, active, dead, waitedMs === undefined ? "-" : showDuration(waitedMs)];
+    const rows = all.map(({ name, waiting, delayed, active, dead, retrying, unserved, oldestWaitingMs: waitedMs }) => {
+      return [
+        name,
+        waiting,
+        delayed,
+        active,
+        dead,
+        retrying,
+        unserved,
+        waitedMs === undefined ? "-" : showDuration(waitedMs),
+      ];
     });
-    const headings = ["queue", "waiting", "delayed", "active", "dead", "oldest wait"];
+    const headings = ["queue", "waiting", "delayed", "active", "dead", "retrying", "unserved", "oldest wait"];
     return { lines: table(headings, rows, "no queue has jobs"), data: all };
   }),
 ).pipe(described("lists the queues that have jobs, with their counts"));
@@ -35,7 +50,7 @@ const list = Command.make(
   "list",
   {
     queue: queueWord,
-    state: Flag.Literals("state", states).pipe(Flag.withDescription("Only the jobs in this state"), Flag.optional),
+    state: stateFlag,
     limit: limitFlag("jobs"),
     ...commonFlags,
   },
@@ -43,7 +58,12 @@ const list = Command.make(
     const wanted = Option.isSome(state) ? [state.value] : states;
     const { items: jobs, hasMore } = await firstOf(jobsOf(asking, queue, wanted), limit);
     if (jobs.length === 0) await requireQueue(asking, queue);
-    const rows = jobs.map((job) => [job.id, job.state, job.attempts, job.error ?? shortData(job.data)]);
+    const rows = jobs.map((job) => [
+      job.id,
+      job.state,
+      job.attempts,
+      job.error ?? (job.backoff && showBackoff(job.backoff)) ?? shortData(job.data),
+    ]);
     const lines = table(["job", "state", "attempts", "error or data"], rows, "no such jobs");
     return { lines: [...lines, ...moreLines(hasMore)], data: { jobs, hasMore } };
   }),
@@ -55,35 +75,46 @@ const show = Command.make(
   answering(async (asking, name) => {
     const job = await jobOf(asking, name);
     if (job.state === "completed") return { lines: fields({ ...job }), data: job };
-    const { limit, ...rest } = job;
-    return { lines: fields({ ...rest, data: showData(job.data), "waits for": limit && showLimit(limit) }), data: job };
+    const { limit, backoff, ...rest } = job;
+    const waits = {
+      "waits for": limit && showLimit(limit),
+      "last error": backoff?.error,
+      "next attempt": backoff && showTime(backoff.nextAt),
+    };
+    return { lines: fields({ ...rest, data: showData(job.data), ...waits }), data: job };
   }),
 ).pipe(described("prints a job with its data and error"));
 
-const retry = Command.make(
-  "retry",
-  jobWords,
-  answering(async (asking, name) => {
-    const isDone = await asking.cluster.queue(name.queue).retry(name.id, asking.options);
-    return isDone ? { lines: ["OK"], data: true } : refuse(asking, name, "only a dead letter can be retried");
-  }),
-).pipe(described("gives a dead letter all its attempts again"));
+/** @param rule says which jobs the action applies to */
+function actionCommand<Action extends "retry" | "remove">(action: Action, rule: string) {
+  return Command.make(
+    action,
+    { queue: queueWord, id: idOrFilter("job"), state: stateFlag, yes: yesFlag, ...commonFlags },
+    answering(async (asking, { queue, id: given, state, yes }) => {
+      requireIdOrFilter(Option.isSome(given), Option.isSome(state), "--state");
+      if (Option.isSome(state)) {
+        await requireQueue(asking, queue);
+        return onAll(asking, { queue, state: state.value }, action, yes);
+      }
+      const id = Option.getOrThrow(given);
+      const isDone = await asking.cluster.queue(queue)[action](id, asking.options);
+      return isDone ? { lines: ["OK"], data: true } : refuse(asking, { queue, id }, rule);
+    }),
+  );
+}
 
-const remove = Command.make(
-  "remove",
-  jobWords,
-  answering(async (asking, name) => {
-    const isDone = await asking.cluster.queue(name.queue).remove(name.id, asking.options);
-    return isDone
-      ? { lines: ["OK"], data: true }
-      : refuse(asking, name, "only a waiting, delayed or dead one can be removed");
-  }),
-).pipe(described("removes a job that is waiting, delayed or dead"));
+const retry = actionCommand("retry", "only a dead letter or a job in a backoff can be retried").pipe(
+  described("gives dead letters all their attempts again, or ends backoffs"),
+);
+
+const remove = actionCommand("remove", "only a waiting, delayed or dead one can be removed").pipe(
+  described("removes jobs that are waiting, delayed or dead"),
+);
 
 async function* jobsOf(
   { cluster, options }: Asking,
   queue: string,
-  wanted: readonly JobState[],
+  wanted: readonly JobListOptions["state"][],
 ): AsyncGenerator<JobInfo<unknown>, void> {
   for (const state of wanted) yield* cluster.queue(queue).list({ state, ...options });
 }
@@ -109,6 +140,6 @@ async function refuse(asking: Asking, name: JobName, rule: string): Promise<neve
 }
 
 export const jobsCommand = Command.make("jobs").pipe(
-  described("lists queues and jobs, and retries or removes a job"),
+  described("lists queues and jobs, and retries or removes them"),
   Command.withSubcommands([queues, list, show, retry, remove]),
 );

@@ -3,6 +3,7 @@ import type { AwaitedLimit } from "@synod/jobs/internal";
 import { visible } from "@synod/calls/internal";
 import { shellWord } from "@synod/cli/output";
 import { toReadableJson } from "@synod/client/internal";
+import { showTime } from "../time-flag.ts";
 
 type Row = readonly (string | number | undefined)[];
 
@@ -79,4 +80,8 @@ export function moreLines(hasMore: boolean): readonly string[] {
 
 export function showLimit({ kind, key }: AwaitedLimit): string {
   return kind === "key" ? `earlier jobs with the key ${key}` : `the ${kind} of ${key}`;
+}
+
+export function showBackoff({ error, nextAt }: { readonly error: string; readonly nextAt: number }): string {
+  return `next attempt at ${showTime(nextAt)}, after ${error}`;
 }

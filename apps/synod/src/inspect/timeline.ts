@@ -1,11 +1,17 @@
 /** A run for people: its steps in the order of their starts, and what gets it going. */
+import { visible } from "@synod/calls/internal";
 import type { RunStatus, StepStatus } from "@synod/workflows/internal/worker";
 import { showTime } from "../time-flag.ts";
 import { fields, showData, showDuration, showLimit, shortData, table, type CommandLine } from "./text.ts";
 
 const shownChildren = 10;
 
-export function showRun(workflow: string, run: RunStatus, commandLine: CommandLine): readonly string[] {
+export function showRun(
+  workflow: string,
+  run: RunStatus,
+  commandLine: CommandLine,
+  retryRefusal?: string,
+): readonly string[] {
   const { id, state, startedAt, endedAt, input, result, error, tags, limit, parent, children, continuations, inbox } =
     run;
   const steps = [...run.steps, ...run.waitsFor].toSorted((one, other) => one.startedAt - other.startedAt);
@@ -16,7 +22,7 @@ export function showRun(workflow: string, run: RunStatus, commandLine: CommandLi
     step.endedAt === undefined ? "" : showDuration(step.endedAt - step.startedAt),
     outcomeOf(step, run),
   ]);
-  const advice = adviceFor(workflow, run, commandLine);
+  const advice = adviceFor(workflow, run, commandLine, retryRefusal);
   return [
     ...fields({
       run: id,
@@ -43,7 +49,7 @@ export function showRun(workflow: string, run: RunStatus, commandLine: CommandLi
 }
 
 export function awaitedSignals({ waitsFor }: RunStatus): readonly string[] {
-  return [...new Set(waitsFor.filter(({ kind }) => kind === "signal").map(({ name }) => name))];
+  return [...new Set(waitsFor.flatMap(({ signals }) => signals))];
 }
 
 function listOf(items: readonly string[], total = items.length): string | undefined {
@@ -72,16 +78,25 @@ function progressOf({ kind, until, limit }: StepStatus, { endedAt }: RunStatus):
   return until === undefined ? "waits" : `waits until ${showTime(until)}`;
 }
 
-function adviceFor(workflow: string, run: RunStatus, commandLine: CommandLine): readonly string[] {
+function adviceFor(
+  workflow: string,
+  run: RunStatus,
+  commandLine: CommandLine,
+  retryRefusal?: string,
+): readonly string[] {
   const retry = commandLine("runs retry", workflow, run.id);
+  const remove = commandLine("runs remove", workflow, run.id);
+  if (retryRefusal !== undefined) return [`A retry is refused: ${visible(retryRefusal)}`, `Delete it with: ${remove}`];
   if (run.state === "failed") {
     return [
-      `It stays until you retry it, or delete it with: ${commandLine("runs remove", workflow, run.id)}`,
+      `It stays until you retry it, or delete it with: ${remove}`,
       `When the cause is gone, continue it with: ${retry}`,
     ];
   }
   if (run.state === "paused")
     return [`Remove the cause of its error, mostly by a deploy. It then goes on by itself, or with: ${retry}`];
+  if (run.isUnserved) return ["No instance works on this workflow. Start one that defines it."];
+  if (run.backoff !== undefined) return [`A step has failed. When the cause is gone, try it now with: ${retry}`];
   const signals = awaitedSignals(run).map((name) => commandLine("runs signal", workflow, run.id, name));
   const isIdle = run.state === "running" && signals.length === 0;
   if (isIdle) return ["If it does not go on, check that an instance defines this workflow, and that no step hangs."];

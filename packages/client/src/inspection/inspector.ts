@@ -1,5 +1,5 @@
 /** What an operator can see of a cluster without the code of its users. */
-import { type QueryOptions, queryOptions, requireKnown } from "@synod/calls/internal";
+import { type CallOptions, type QueryOptions, queryOptions, requireKnown } from "@synod/calls/internal";
 import {
   inspectionName,
   type MachineSummary,
@@ -10,7 +10,7 @@ import {
 import { queues, schedules, type QueueSummary, type ScheduleSummary } from "@synod/jobs/internal";
 import { requireText, requireWhole, type NamePage, type RowPage } from "@synod/machines/internal";
 import { encodePlaces, readPlaces, type Place } from "@synod/store/internal";
-import { workflows, type WorkflowSummary } from "@synod/workflows/internal";
+import { encodeSignal, workflows, type RunName, type WorkflowSummary } from "@synod/workflows/internal";
 import { nameIn } from "../key-value/leased-key.ts";
 import type { MachineClients } from "../machines/machine-clients.ts";
 import type { Connection } from "../session/connection.ts";
@@ -53,7 +53,7 @@ interface Nodes {
   readonly status: () => Promise<ClusterStatus>;
 }
 
-/** Only a `call` of a command needs more than the permission `read`. Lists are in the order of their names. */
+/** Only `answer` and a `call` of a command need more than the permission `read`. Lists are in the order of their names. */
 export class Inspector {
   readonly #machines: MachineClients;
   readonly #nodes: Nodes | undefined;
@@ -132,6 +132,25 @@ export class Inspector {
 
   workflows(options?: QueryOptions): Promise<readonly WorkflowSummary[]> {
     return allPages((after) => this.#machines.of(workflows).summaries(after, options));
+  }
+
+  /**
+   * Sends a signal only to the wait whose `startedAt` is `since`. Resolves with false unless that still waits. If its schema refuses the
+   * value, it goes on waiting, and its `error` says why.
+   */
+  async answer(
+    { workflow, id, signal: name, since }: RunName & { readonly signal: string; readonly since: number },
+    value?: unknown,
+    options?: CallOptions,
+  ): Promise<boolean> {
+    return this.#machines
+      .of(workflows)
+      .answer({ workflow, id, name, since, value: encodeSignal(name, value) }, options);
+  }
+
+  /** Why `retry` would refuse a failed run; undefined if it would not. */
+  retryRefusal({ workflow, id }: RunName, options?: QueryOptions): Promise<string | undefined> {
+    return this.#machines.of(workflows).retryRefusal({ workflow, id }, options);
   }
 
   async schedules(options: SchedulesOptions = {}): Promise<readonly ScheduleSummary[]> {

@@ -147,12 +147,15 @@ export class JobLine extends Line<StoredJob, TakenJob> {
     this.update(job, { error });
     const isDead = attempt >= attempts || isFinal;
     this.limiters.release(job, isDead ? 0 : keyPermitsOf(job));
-    if (isDead) this.move(job, "dead");
-    else this.enqueue(job, now + backoffAfter(attempt, backoffMs, random));
+    if (isDead) return this.move(job, "dead");
+    const pauseMs = backoffAfter(attempt, backoffMs, random);
+    if (pauseMs === 0) this.offer(job);
+    else this.move(job, "retrying", now + pauseMs);
   }
 
-  /** Gives a dead job all its attempts again. */
+  /** Ends a backoff, or gives a dead job all its attempts again. */
   retry(job: StoredJob): void {
+    if (job.stage === "retrying") return void this.offer(job);
     this.update(job, { error: undefined });
     job.attempt = 0;
     this.join(job, this.#context.now);

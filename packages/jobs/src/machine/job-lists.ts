@@ -38,7 +38,14 @@ export interface QueueSummary extends Counts {
   readonly name: string;
   /** How long the next job has waited for a worker. Undefined if there is none. */
   readonly oldestWaitingMs: number | undefined;
+  /** The delayed jobs that have failed. */
+  readonly retrying: number;
+  /** The jobs that are ready, if the queue has no worker. */
+  readonly unserved: number;
 }
+
+/** An idle worker takes a task at once, so after this time there is none. */
+const unservedMs = 10_000;
 
 export function listed(tables: QueueTables, job: Readonly<StoredJob>): ListedJob {
   const { id, stage, rank, place, attempt, error = "" } = job;
@@ -46,8 +53,8 @@ export function listed(tables: QueueTables, job: Readonly<StoredJob>): ListedJob
   return { id, data, stage, position: [rank, place], attempt, error, key: keyOf(job), limit: awaitedLimitOf(job) };
 }
 
-export function countsOf({ blocked, waiting, delayed, active, dead }: Readonly<LineRow>): Counts {
-  return { waiting: waiting + blocked, delayed, active, dead };
+export function countsOf({ blocked, waiting, delayed, retrying, active, dead }: Readonly<LineRow>): Counts {
+  return { waiting: waiting + blocked, delayed: delayed + retrying, active, dead };
 }
 
 export function oldestWaitingMs(
@@ -59,8 +66,16 @@ export function oldestWaitingMs(
   return first && nowMs - first.since;
 }
 
+/** The number of waiting tasks if no worker takes them, and otherwise 0. */
+export function unservedOf(tasks: Pick<TaskTable, "byStage">, line: Readonly<LineRow>, nowMs: number): number {
+  if (line.active > 0 || nowMs - line.servedAt < unservedMs) return 0;
+  return (oldestWaitingMs(tasks, line, nowMs) ?? 0) < unservedMs ? 0 : line.waiting;
+}
+
 export function summaryOf({ jobs }: QueueTables, line: Readonly<LineRow>, nowMs: number): QueueSummary {
-  return { name: line.name, ...countsOf(line), oldestWaitingMs: oldestWaitingMs(jobs, line, nowMs) };
+  const { name, retrying } = line;
+  const unserved = unservedOf(jobs, line, nowMs);
+  return { name, ...countsOf(line), oldestWaitingMs: oldestWaitingMs(jobs, line, nowMs), retrying, unserved };
 }
 
 export function summaries(

@@ -33,13 +33,13 @@ export const queues = defineBuiltIn(import.meta, {
     add: Jobs.command(add),
     configure,
     retry: Jobs.command((jobs, name: JobName) =>
-      change(jobs, name, ["dead"], (line, job) => {
+      change(jobs, name, ["dead", "retrying"], (line, job) => {
         if (name.queue.startsWith(timerQueueOf(""))) return setTimerAgain(line, job, jobs.context);
         line.retry(job);
       }),
     ),
     remove: Jobs.command((jobs, name: JobName) =>
-      change(jobs, name, ["blocked", "delayed", "waiting", "dead"], (line, job) => line.remove(job)),
+      change(jobs, name, ["blocked", "delayed", "retrying", "waiting", "dead"], (line, job) => line.remove(job)),
     ),
     // Workers send the following commands.
     work: Jobs.command((jobs, report: WorkerReport) => {

@@ -16,6 +16,6 @@ export function countInLine(all: Lines, { queue, stage, place }: Task, sizeBytes
 /** It rings at once, and then finds the first due time itself. */
 export function setFirstAlarm(all: Lines, name: string, { now, setTimer }: ConversionContext): void {
   const line = all.get(name);
-  if (line === undefined || line.delayed + line.completed === 0) return;
+  if (line === undefined || line.delayed + line.retrying + line.completed === 0) return;
   all.put({ ...line, alarm: setTimer({ at: now, command: "alarm", input: name }), alarmAt: now });
 }

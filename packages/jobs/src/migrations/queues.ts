@@ -61,7 +61,12 @@ export const queueConversion: Conversion<EarlierQueues, QueueTables> = {
 
 function positionOf(job: EarlierJob, queue: EarlierQueue, timers: EarlierData<unknown>["timers"]): Position {
   const { stage, place, timer = place } = job;
-  if (stage === "delayed" || stage === "completed") return { stage, rank: timers.get(timer)?.at ?? 0, place: timer };
+  if (stage === "delayed" || stage === "completed")
+    return {
+      stage: stage === "delayed" && job.attempt > 0 ? "retrying" : stage,
+      rank: timers.get(timer)?.at ?? 0,
+      place: timer,
+    };
   // The jobs that were active come first.
   return { stage, rank: 0, place: 1 + place + (stage === "waiting" ? queue.counts.active - queue.waiting.first : 0) };
 }

@@ -19,6 +19,8 @@ export interface LineRow extends Record<Stage, number> {
   /** One timer serves all due times of the line. It may come too early. */
   alarm: number;
   alarmAt: number;
+  /** When a worker has last taken a task. */
+  servedAt: number;
 }
 
 export const lines = withColumns(table<LineRow>()({ key: "name" }), [
@@ -33,6 +35,8 @@ export const lines = withColumns(table<LineRow>()({ key: "name" }), [
   "sizeBytes",
   "alarm",
   "alarmAt",
+  "retrying",
+  "servedAt",
 ]);
 
 export type LineContext = BuiltInContext<"checkLease" | "alarm" | "refill">;
@@ -52,12 +56,20 @@ const reservedMs = 1000;
 const rowBytes = 2048;
 
 export function newLine(name: string): LineRow {
-  const counts = { blocked: 0, delayed: 0, waiting: 0, active: 0, dead: 0, completed: 0 };
-  return { name, ...counts, places: 0, sizeBytes: 0, alarm: 0, alarmAt: Infinity };
+  const counts = { blocked: 0, delayed: 0, retrying: 0, waiting: 0, active: 0, dead: 0, completed: 0 };
+  return { name, ...counts, places: 0, sizeBytes: 0, alarm: 0, alarmAt: Infinity, servedAt: 0 };
 }
 
-export function sizeOfLine({ blocked, delayed, waiting, active, dead, completed }: Readonly<LineRow>): number {
-  return blocked + delayed + waiting + active + dead + completed;
+export function sizeOfLine({
+  blocked,
+  delayed,
+  retrying,
+  waiting,
+  active,
+  dead,
+  completed,
+}: Readonly<LineRow>): number {
+  return blocked + delayed + retrying + waiting + active + dead + completed;
 }
 
 /** @typeParam Taken what a worker gets of a task */
@@ -91,6 +103,11 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
   /** Removes a completed task, and returns the size of the values that went with it. */
   protected abstract forget(task: Row): number;
 
+  /** Those that this command has opened. */
+  protected get opened(): Iterable<Row> {
+    return this.#open.values();
+  }
+
   /** The task as it is now, for reading. */
   peek(id: string): Readonly<Row> | undefined {
     return this.#open.get(id) ?? (this.#tasks.get([this.row.name, id]) as Row | undefined);
@@ -123,7 +140,7 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
     task.since = this.#context.now;
     task.hold = 0;
     this.row[stage] += 1;
-    if (stage === "delayed") this.#dueAt = Math.min(this.#dueAt, rank);
+    if (stage === "delayed" || stage === "retrying") this.#dueAt = Math.min(this.#dueAt, rank);
     if (stage === "completed") this.#dueAt = Math.min(this.#dueAt, rank + this.keepMs);
   }
 
@@ -152,6 +169,7 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
     const hold = randomId(this.#context.random);
     if (!this.leases.admit(lease.instance, task.suspicion, hold)) return false;
     this.#activate(task, lease, hold);
+    this.row.servedAt = this.#context.now;
     task.attempt += 1;
     return true;
   }
@@ -211,14 +229,14 @@ export abstract class Line<Row extends Task = Task, Taken = unknown> {
     cancel(this.row.alarm);
     this.row.alarm = 0;
     this.row.alarmAt = Infinity;
-    for (const stage of ["delayed", "completed"] as const) {
+    for (const stage of ["delayed", "retrying", "completed"] as const) {
       const keepMs = stage === "completed" ? this.keepMs : 0;
       for (const task of this.row[stage] === 0 ? [] : this.#stored(stage)) {
         if (task.rank + keepMs > now || left-- <= 0) {
           this.#dueAt = Math.min(this.#dueAt, task.rank + keepMs);
           break;
         }
-        if (stage === "delayed") this.wake(this.#opened(task));
+        if (stage !== "completed") this.wake(this.#opened(task));
         else left -= Math.floor(this.forget(this.#opened(task)) / rowBytes);
       }
     }

@@ -4,7 +4,7 @@
  *     blocked <-> delayed --> waiting --> active --> completed --> forgotten
  *                    ^         ^   ^        |
  *                    |         |   +--------+  released or lost
- *                    +---------|------------+  it goes on later
+ *                    +---------|------------+  it goes on later; a job that has failed is retrying
  *                              +--- dead <--+  it needs an operator
  */
 import type { Table, TableDefinition } from "@synod/machines/internal";
@@ -12,7 +12,7 @@ import { jobLimits } from "../limits.ts";
 import type { Suspicion } from "./suspicion.ts";
 import type { Ticket } from "./ticket.ts";
 
-export type Stage = "blocked" | "delayed" | "waiting" | "active" | "dead" | "completed";
+export type Stage = "blocked" | "delayed" | "retrying" | "waiting" | "active" | "dead" | "completed";
 
 /** Times are in milliseconds since 1970. */
 export interface Task extends Ticket {
@@ -21,7 +21,7 @@ export interface Task extends Ticket {
   readonly id: string;
   stage: Stage;
   /**
-   * When it is due if it is delayed, the opposite of its priority if it is waiting, its lease if it is active, and the time from which
+   * When it is due if it is delayed or retrying, the opposite of its priority if it is waiting, its lease if it is active, and the time from which
    * it is kept if it is completed. Otherwise 0.
    */
   rank: number;

@@ -5,7 +5,8 @@ import type { queues } from "../machine/queues.ts";
 
 const stagesOf: Readonly<Record<string, readonly JobPageRequest["stage"][]>> = {
   waiting: ["waiting", "blocked"],
-  delayed: ["delayed"],
+  delayed: ["retrying", "delayed"],
+  retrying: ["retrying"],
   active: ["active"],
   dead: ["dead"],
 };
@@ -24,7 +25,8 @@ export async function* jobPages(
   options: QueryOptions,
 ): AsyncGenerator<readonly ListedJob[], void> {
   const stages = Object.hasOwn(stagesOf, state) ? stagesOf[state] : undefined;
-  if (stages === undefined) throw new TypeError(`state: expected waiting, delayed, active or dead, got ${state}`);
+  if (stages === undefined)
+    throw new TypeError(`state: expected waiting, delayed, retrying, active or dead, got ${state}`);
   const passed = Math.max(
     0,
     stages.findIndex((stage) => stage === start?.stage),

@@ -76,6 +76,8 @@ export interface JobInfo<Input> {
   readonly attempts: number;
   /** Why it is dead; otherwise undefined. */
   readonly error: string | undefined;
+  /** Only while it is delayed after a failure. The time is in milliseconds since 1970. */
+  readonly backoff: { readonly error: string; readonly nextAt: number } | undefined;
 }
 
 /** Of a completed job, the queue keeps only an id that you gave, for `keepIdMs`. */
@@ -85,7 +87,8 @@ export interface CompletedJob {
 }
 
 export interface JobListOptions extends QueryOptions {
-  readonly state: JobState;
+  /** `retrying` are the delayed jobs that have failed. */
+  readonly state: JobState | "retrying";
 }
 
 export interface DeadLetter<Input> {
@@ -219,8 +222,7 @@ export class Queue<Data, Input = Data> {
     requireText("id", id);
     const job = await this.#client.job({ queue: this.name, id }, options);
     if (job === undefined) return undefined;
-    const { stage } = job;
-    return stage === "completed" ? { id, state: stage } : infoOf(job, stage === "blocked" ? "waiting" : stage);
+    return job.stage === "completed" ? { id, state: job.stage } : infoOf(job);
   }
 
   /** The jobs in a state, which it fetches in pages. A job that changes its state meanwhile may be missing, or appear twice. */
@@ -233,7 +235,7 @@ export class Queue<Data, Input = Data> {
     return leavable((signal) => this.#deadLetters(options, signal), options?.signal);
   }
 
-  /** Gives a dead letter all its attempts again. Resolves with false if there is no dead letter with this id. */
+  /** Gives a dead letter all its attempts again, or ends a backoff. Resolves with false for other jobs. */
   async retry(id: string, options?: CallOptions): Promise<boolean> {
     requireText("id", id);
     return this.#client.retry({ queue: this.name, id }, options);
@@ -275,7 +277,7 @@ export class Queue<Data, Input = Data> {
     for await (const jobs of jobPages(this.#client, { queue: this.name, state }, { ...reading, signal })) {
       for (const job of jobs) {
         requireWanted(signal);
-        yield infoOf(job, state);
+        yield infoOf(job);
       }
     }
   }
@@ -299,10 +301,27 @@ export class Queue<Data, Input = Data> {
   }
 }
 
-export function infoOf<Input>({ id, data, key, limit, attempt, error }: ListedJob, state: JobState): JobInfo<Input> {
+export function infoOf<Input>({ id, data, stage, position, key, limit, attempt, error }: ListedJob): JobInfo<Input> {
   // `add` has stored data of this type.
   const input = decodeData(data) as Input;
-  return { id, state, data: input, key, limit, attempts: attempt, error: state === "dead" ? error : undefined };
+  const state = stateOf(stage);
+  const backoff = stage === "retrying" ? { error, nextAt: position[0] } : undefined;
+  return {
+    id,
+    state,
+    data: input,
+    key,
+    limit,
+    attempts: attempt,
+    error: state === "dead" ? error : undefined,
+    backoff,
+  };
+}
+
+/** No list has completed jobs. */
+function stateOf(stage: ListedJob["stage"]): JobState {
+  if (stage === "retrying") return "delayed";
+  return stage === "blocked" || stage === "completed" ? "waiting" : stage;
 }
 
 function jobOf<Data>({ id, attempt }: TakenJob, data: Data, lost: AbortController): Job<Data> {

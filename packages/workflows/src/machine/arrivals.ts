@@ -27,8 +27,8 @@ export function newsOf(tables: WorkflowTables, run: Readonly<StoredRun>, nowMs: 
     if (sizeBytes >= workflowLimits.pageBytes || key.startsWith("signal ")) return { arrivals, hasSignals, stops };
   }
   if (offer !== undefined) {
-    const { name, value, order, checked } = offer.signal;
-    arrivals.push({ key: offer.key, outcome: { value, signal: name }, offer: { name, order, checked } });
+    const { name, value, order, checked, isAnswer } = offer.signal;
+    arrivals.push({ key: offer.key, outcome: { value, signal: name }, offer: { name, order, checked, isAnswer } });
   }
   return { arrivals, hasSignals, stops, dueInMs };
 }

@@ -2,8 +2,8 @@
 import { forgetEmitters } from "./events.ts";
 import { inputEntry } from "./history.ts";
 import type { RunLifecycle } from "./lifecycle.ts";
-import { sizeOfSignal } from "./signals.ts";
 import { replaceHistory } from "./stored-history.ts";
+import { sizeOfSignal } from "./stored-signals.ts";
 
 export function continueWith(lifecycle: RunLifecycle, input: string): void {
   const { run, tables, steps } = lifecycle;

@@ -45,6 +45,8 @@ export interface StoredSignal {
   readonly checked?: Checked | undefined;
   /** Its place among all news of its run. */
   readonly order: number;
+  /** An operator has sent it to one wait, and has no schema. It is dropped if that wait does not take it. */
+  readonly isAnswer?: boolean | undefined;
 }
 
 /** Times are in milliseconds since 1970. */
@@ -62,6 +64,8 @@ export interface OpenStep {
   readonly isOver?: boolean | undefined;
   /** Whether it is a wait that may take a signal now. */
   readonly isListening?: boolean | undefined;
+  /** The signals of a wait for several, or the one that stops a step. */
+  readonly names?: readonly string[] | undefined;
   /** Whether it is a child to retry whose id is not stored. The function must ask for it again. */
   lacksId?: boolean | undefined;
   /** The id of the run that it has started, or waits for. */
@@ -127,6 +131,8 @@ export type StepEvent = { readonly key: string } & (
   | { readonly type: "listen" | "ignore" }
   /** A wait takes the signal that was offered. */
   | { readonly type: "take"; readonly name: string; readonly order: number }
+  /** The schema of a wait refuses the answer that was offered. */
+  | { readonly type: "refuse"; readonly error: string }
   /** What a schema has made of the signal with this key, or of the input. */
   | { readonly type: "output"; readonly value: string }
 );

@@ -4,6 +4,7 @@
  */
 import type { Limiters } from "@synod/jobs/internal";
 import { partsOfKey, type StepOutcome } from "./history.ts";
+import { removeSignal } from "./stored-signals.ts";
 import type { StoredRun, StoredStep, WorkflowTables } from "./tables.ts";
 
 /** The outcome of a step that has news; undefined if its next attempt may begin. */
@@ -102,13 +103,14 @@ export class OpenSteps {
     if (isListening) this.#tables.listeners.put({ token, key, revision, names, order: nextOrder(this.#run) });
     else this.#tables.listeners.delete([token, key]);
     this.#run.listeners = (this.#run.listeners ?? 0) + (isListening ? 1 : -1);
-    this.#replace(step, { ...step, isListening });
+    this.#replace(step, { ...this.#withoutAnswer(step), isListening });
   }
 
   close(step: StoredStep): void {
     const run = this.#run;
     const { token, key } = step;
     this.#setAgenda(step, false);
+    this.#withoutAnswer(step);
     if (step.limits !== undefined) this.#limiters?.release({ ...step });
     if (step.isListening === true) {
       this.#tables.listeners.delete([token, key]);
@@ -121,6 +123,19 @@ export class OpenSteps {
 
   closeAll(spared: readonly string[] = []): void {
     for (const step of this.all()) if (!spared.includes(step.key)) this.close(step);
+  }
+
+  /** The schema of the wait has refused its answer. */
+  refuseAnswer(step: StoredStep, lastError: string): void {
+    this.#replace(step, { ...this.#withoutAnswer(step), lastError });
+  }
+
+  /** An answer that the wait has not taken must not reach a later one. */
+  #withoutAnswer(step: StoredStep): StoredStep {
+    if (step.answer === undefined) return step;
+    const stored = this.#tables.signals.get([step.token, step.answer.name, step.answer.order]);
+    if (stored !== undefined) removeSignal(this.#tables, this.#run, stored);
+    return { ...step, answer: undefined };
   }
 
   #replace(old: StoredStep, step: StoredStep): void {
@@ -136,10 +151,11 @@ export class OpenSteps {
     this.#run.stepStartedAt = undefined;
   }
 
-  #setAgenda({ token, key, at, order = 0, isListening = false }: StoredStep, isListed: boolean): void {
+  #setAgenda({ token, key, at, order = 0, failures, isListening = false }: StoredStep, isListed: boolean): void {
     if (at === undefined || (key.startsWith("signal ") && !isListening)) return;
     if (isListed) this.#tables.agenda.put({ token, at, order, key });
     else this.#tables.agenda.delete([token, at, order]);
     this.#run.agenda = (this.#run.agenda ?? 0) + (isListed ? 1 : -1);
+    if (failures !== undefined) this.#run.backoffs = (this.#run.backoffs ?? 0) + (isListed ? 1 : -1);
   }
 }

@@ -1,8 +1,16 @@
 /** The queries for runs. Each answer is a page, whatever the size of a run or the number of runs. */
-import { awaitedLimitOf, newLine, oldestWaitingMs, type AwaitedLimit, type TakenTask } from "@synod/jobs/internal";
+import {
+  awaitedLimitOf,
+  newLine,
+  oldestWaitingMs,
+  unservedOf,
+  type AwaitedLimit,
+  type TakenTask,
+} from "@synod/jobs/internal";
 import { requireWhole } from "@synod/machines/internal";
 import { answeredWaits, newsOf } from "./arrivals.ts";
 import {
+  partsOfKey,
   sizeOfStep,
   type News,
   type OpenStep,
@@ -26,6 +34,17 @@ export interface RunSummary {
   /** Why it is paused, or has no result. */
   readonly error: string | undefined;
   readonly tags: Tags;
+  /** Of its steps that have failed and will be tried again, the one that is next. */
+  readonly backoff: Backoff | undefined;
+  /** Whether it is ready, and no instance has worked on its workflow for 10 s. */
+  readonly isUnserved: boolean;
+}
+
+export interface Backoff {
+  readonly step: string;
+  readonly error: string;
+  readonly attempts: number;
+  readonly nextAt: number;
 }
 
 export interface WorkflowSummary {
@@ -37,6 +56,9 @@ export interface WorkflowSummary {
   readonly active: number;
   /** How long the next run has waited for an instance. Undefined if there is none. */
   readonly oldestWaitingMs: number | undefined;
+  /** The runs that have a `backoff`, and those that are unserved. */
+  readonly retrying: number;
+  readonly unserved: number;
 }
 
 /** Pages go through the history, and then through the open steps. */
@@ -120,7 +142,7 @@ export function pageOf(tables: WorkflowTables, run: Readonly<StoredRun>, cursor:
   const news = next === undefined && knownRevision !== undefined ? newsOf(tables, run, nowMs) : undefined;
   const outcome = outcomeOfRun(run);
   return {
-    ...summaryOf(run),
+    ...summaryOf(tables, run, nowMs),
     token,
     generation,
     trace,
@@ -193,15 +215,33 @@ export function workflowSummaryOf(
     ready: line.waiting,
     active: line.active,
     oldestWaitingMs: oldestWaitingMs(runs, line, nowMs),
+    retrying: workflow.retrying,
+    unserved: unservedOf(runs, line, nowMs),
   };
 }
 
-export function summaryOf({ id, state, startedAt, endedAt, error, tags = {} }: Readonly<StoredRun>): RunSummary {
-  return { id, state, startedAt, endedAt, error, tags };
+export function summaryOf(tables: WorkflowTables, run: Readonly<StoredRun>, nowMs: number): RunSummary {
+  const { id, state, startedAt, endedAt, error, tags = {} } = run;
+  const backoff = run.isRetrying === true ? backoffOf(tables, run) : undefined;
+  const isUnserved = run.stage === "waiting" && isUnservedWorkflow(tables, run.queue, nowMs);
+  return { id, state, startedAt, endedAt, error, tags, backoff, isUnserved };
+}
+
+export function isUnservedWorkflow({ runs, lines }: WorkflowTables, name: string, nowMs: number): boolean {
+  return unservedOf(runs, lines.get(name) ?? newLine(name), nowMs) > 0;
+}
+
+function backoffOf({ agenda, steps }: WorkflowTables, { token }: Readonly<StoredRun>): Backoff | undefined {
+  for (const { key, at: nextAt } of agenda.rows([token])) {
+    const { failures: attempts, lastError: error = "" } =
+      (key.startsWith("step ") ? steps.get([token, key]) : undefined) ?? {};
+    if (attempts !== undefined) return { step: partsOfKey(key).name, error, attempts, nextAt };
+  }
+  return undefined;
 }
 
 function shown(step: StoredStep, nowMs: number, isAnswered: boolean): OpenStep {
-  const { key, number, startedAt, failures, lastError, at, lacksId, isListening, child, awaited = child } = step;
+  const { key, number, startedAt, failures, lastError, at, lacksId, isListening, names, child, awaited = child } = step;
   const isDue = at !== undefined && at <= nowMs;
   const isOver = isAnswered || (isDue && !key.startsWith("step "));
   return {
@@ -214,6 +254,7 @@ function shown(step: StoredStep, nowMs: number, isAnswered: boolean): OpenStep {
     isOver,
     lacksId,
     isListening,
+    names,
     awaited,
     limit: awaitedLimitOf(step),
   };

@@ -15,8 +15,8 @@ import type { RunLifecycle } from "./lifecycle.ts";
 import { encodeValue, exceededLimitOf, workflowLimits } from "./limits.ts";
 import { outcomeOf } from "./open-steps.ts";
 import type { Runs } from "./runs.ts";
-import { removeSignal } from "./signals.ts";
 import { append, changeEntry } from "./stored-history.ts";
+import { removeSignal } from "./stored-signals.ts";
 import type { StoredStep } from "./tables.ts";
 
 type EventOf<Type> = Extract<StepEvent, { readonly type: Type }>;
@@ -101,6 +101,8 @@ function apply(
       return ignore(lifecycle, key);
     case "take":
       return take(lifecycle, event);
+    case "refuse":
+      return steps.refuseAnswer(steps.require(key), String(event.error).slice(0, jobLimits.errorLength));
     case "output":
       return storeOutput(lifecycle, event, code);
     case "child":
@@ -138,9 +140,9 @@ function take(lifecycle: RunLifecycle, { key, name, order }: EventOf<"take">): v
   const step = steps.require(key);
   const signal = tables.signals.get([run.token, name, order]);
   if (signal === undefined) throw new RangeError(`the run ${run.id} has no signal for ${key}`);
-  removeSignal(lifecycle, signal);
+  removeSignal(tables, run, signal);
   steps.close(step);
-  record(lifecycle, step, { value: signal.value, signal: step.names && name });
+  record(lifecycle, { ...step, lastError: undefined }, { value: signal.value, signal: step.names && name });
 }
 
 function storeOutput({ run, tables }: RunLifecycle, { key, value }: EventOf<"output">, checkedBy: string): void {
@@ -188,10 +190,10 @@ function settle(lifecycle: RunLifecycle, { key, outcome: given }: EventOf<"settl
   const step = steps.require(key);
   const arrived = step.at === undefined ? undefined : outcomeOf(step);
   const outcome = requireOutcome(arrived ?? given);
+  const signal = given?.signal === undefined ? undefined : takeStop(lifecycle, step);
   steps.close(step);
   // An outcome that has arrived is counted already.
   run.sizeBytes -= step.value?.length ?? 0;
-  const signal = given?.signal === undefined ? undefined : takeStop(lifecycle, step);
   record(lifecycle, step, signal === undefined ? outcome : { ...outcome, signal });
 }
 
@@ -199,7 +201,7 @@ function settle(lifecycle: RunLifecycle, { key, outcome: given }: EventOf<"settl
 function takeStop(lifecycle: RunLifecycle, { names: [name = ""] = [] }: StoredStep): string {
   const { run, tables } = lifecycle;
   const signal = receiversOf(tables, run).has(name) ? undefined : firstSignal(tables, run, name);
-  if (signal !== undefined) removeSignal(lifecycle, signal);
+  if (signal !== undefined) removeSignal(tables, run, signal);
   return name;
 }
 

@@ -1,21 +1,31 @@
-/** Lets a run go on that has failed, is paused, or waits in a backoff. A refusal undoes the whole command, also for children. */
+/** Lets a run go on that has failed, is paused, or waits in a backoff. */
 import { notFound } from "@synod/machines/internal";
 import { adoptChild, awaitChild, openChild } from "./children.ts";
 import { failureOf } from "./failure.ts";
 import { partsOfKey, type FailedStep, type RunName } from "./history.ts";
 import type { RunLifecycle } from "./lifecycle.ts";
 import { exceededLimitOf } from "./limits.ts";
+import { stepRowsOf } from "./open-steps.ts";
 import type { Runs } from "./runs.ts";
 import { entriesOf, replaceHistory } from "./stored-history.ts";
+import type { StoredRun, WorkflowTables } from "./tables.ts";
 
 /** Returns false if there is nothing to try again. @throws RangeError with the reason why a retry cannot help */
 export function retry(runs: Runs, name: RunName): boolean {
   const lifecycle = runs.open(name);
   if (lifecycle === undefined) return false;
   const { state } = lifecycle.run;
+  const reason = state === "failed" ? reasonAgainst(runs.tables, lifecycle.run) : undefined;
+  if (reason !== undefined) throw new RangeError(reason);
   if (state === "failed") revive(runs, lifecycle);
   else if (state === "paused") lifecycle.resume();
   return endBackoffs(lifecycle) || state === "failed" || state === "paused";
+}
+
+/** Why `retry` would refuse this run. */
+export function retryRefusal(tables: WorkflowTables, { workflow, id }: RunName): string | undefined {
+  const run = tables.runs.get([workflow, id]);
+  return run?.state === "failed" ? reasonAgainst(tables, run) : undefined;
 }
 
 function endBackoffs(lifecycle: RunLifecycle): boolean {
@@ -29,11 +39,9 @@ function endBackoffs(lifecycle: RunLifecycle): boolean {
 /** Forgets the failures that have led to the end of the run, so that its function asks for these steps again. */
 function revive(runs: Runs, lifecycle: RunLifecycle): void {
   const { run, tables } = lifecycle;
-  const reason = reasonAgainst(lifecycle);
-  if (reason !== undefined) throw new RangeError(`the run ${run.id} cannot be retried: ${reason}`);
   const history = entriesOf(tables, run);
   const starts = new Map([...history, ...lifecycle.steps.all()].map(({ key, startedAt }) => [key, startedAt]));
-  const failed = [...failedStepsOf(lifecycle), ...closeFailedSiblings(lifecycle)];
+  const failed = [...tables.failedSteps.rows([run.token]), ...closeFailedSiblings(lifecycle)];
   const keys = new Set(failed.map(({ key }) => key));
   for (const { key, value } of history) if (keys.has(key)) run.sizeBytes -= value.length;
   replaceHistory(
@@ -67,27 +75,40 @@ export function retryChild(
   const child = runs.open({ workflow, id });
   if (child === undefined) return parent.notify(key, failureOf(notFound(workflow, id)));
   // Otherwise the parent fails again, now with the id, and the next retry is refused with the reason.
-  if (child.run.state === "failed" && reasonAgainst(child) === undefined) revive(runs, child);
+  if (child.run.state === "failed" && reasonAgainst(runs.tables, child.run) === undefined) revive(runs, child);
   if (child.run.startedAt === step.startedAt && child.run.parent === undefined) adoptChild(parent, child);
   parent.steps.close(step);
   awaitChild(parent, key, child);
   if (child.run.outcome !== undefined) parent.wake();
 }
 
-function failedStepsOf({ run, tables }: RunLifecycle): FailedStep[] {
-  return [...tables.failedSteps.rows([run.token])];
+/** The children that have failed the run must be retried, too. @param seen runs can wait for each other by their ids */
+function reasonAgainst(tables: WorkflowTables, run: Readonly<StoredRun>, seen = new Set<string>()): string | undefined {
+  const refusal = `the run ${run.id} cannot be retried`;
+  const own = ownReasonAgainst(tables, run);
+  if (own !== undefined) return `${refusal}: ${own}`;
+  seen.add(run.token);
+  const siblings =
+    stepRowsOf(run) === 0 ? [] : tables.steps.rows([run.token]).filter(({ error }) => error !== undefined);
+  for (const step of [...tables.failedSteps.rows([run.token]), ...siblings]) {
+    const child = step.child === undefined ? undefined : tables.runs.get([partsOfKey(step.key).name, step.child]);
+    if (child?.state === "cancelled")
+      return `${refusal} because of ${nameOf(step)}, which was cancelled; remove that first`;
+    const reason = child?.state === "failed" && !seen.has(child.token) ? reasonAgainst(tables, child, seen) : undefined;
+    if (reason !== undefined) return `${refusal} because of ${nameOf(step)}: ${reason}`;
+  }
+  return undefined;
 }
 
-function reasonAgainst(lifecycle: RunLifecycle): string | undefined {
-  const { run, tables, line } = lifecycle;
+function ownReasonAgainst(tables: WorkflowTables, run: Readonly<StoredRun>): string | undefined {
   const limit = exceededLimitOf(run);
   if (limit !== undefined) return `it has more than ${limit}; start a new run`;
   const undone = "which may have undone earlier ones";
-  const steps = failedStepsOf(lifecycle);
+  const steps = [...tables.failedSteps.rows([run.token])];
   const handled = steps.find(({ isHandled }) => isHandled);
   if (handled !== undefined)
     return `it has taken further steps after ${nameOf(handled)} failed, ${undone}; start a new run`;
-  if (steps.length > 0 || run.failedBy !== line.workflow.lastCode) return undefined;
+  if (steps.length > 0 || run.failedBy !== tables.workflows.get(run.queue)?.lastCode) return undefined;
   const failed = entriesOf(tables, run).findLast(({ error }) => error !== undefined);
   if (failed === undefined) return undefined;
   const advice = "start a new run, or deploy a function that does not throw there";
@@ -113,12 +134,9 @@ function closeFailedSiblings({ run, steps }: RunLifecycle): FailedStep[] {
 function reviveChild(runs: Runs, parent: RunLifecycle, key: string, id: string): void {
   const child = runs.open({ workflow: partsOfKey(key).name, id });
   if (child === undefined) return;
-  const refusal = `the run ${parent.run.id} cannot be retried because of ${nameOf({ key, child: id })}`;
-  if (child.run.state === "cancelled") throw new RangeError(`${refusal}, which was cancelled; remove that first`);
-  try {
-    if (child.run.state === "failed") retry(runs, child.name);
-  } catch (cause) {
-    throw cause instanceof RangeError ? new RangeError(`${refusal}: ${cause.message}`) : cause;
+  if (child.run.state === "failed") {
+    revive(runs, child);
+    endBackoffs(child);
   }
   awaitChild(parent, key, child);
 }

@@ -1,8 +1,8 @@
 /** Lists the runs of a workflow by state and tags. Each state of each tag has its own part of an index, in the order of the starts. */
 import type { RunState } from "./history.ts";
-import { summaryOf, type RunSummary } from "./reads.ts";
+import { isUnservedWorkflow, summaryOf, type RunSummary } from "./reads.ts";
 import type { StoredRun, Tags, WorkflowTables } from "./tables.ts";
-import { requireTags } from "./tags.ts";
+import { requireTags, retryingTag, tagsOf, type Tag } from "./tags.ts";
 
 /** The start and the number of a run, by which lists are sorted. */
 export type RunPosition = readonly [startedAt: number, number: number];
@@ -16,6 +16,8 @@ export interface ListRequest {
   readonly workflow: string;
   readonly states: readonly RunState[];
   readonly tags?: Tags | undefined;
+  /** Only the runs that have a `backoff`, or only those that are unserved. */
+  readonly trouble?: "retrying" | "unserved" | undefined;
   /** The `next` of the page before; undefined for the first one. */
   readonly from?: RunPosition | undefined;
   readonly isNewestFirst?: boolean | undefined;
@@ -29,17 +31,23 @@ const listedRuns = 250;
 const listedBytes = 4 * 1024 * 1024;
 const passedRuns = 1000;
 
-export function list(tables: WorkflowTables, request: ListRequest): RunList {
-  const tags = Object.entries(requireTags(request.tags ?? {}));
+export function list(tables: WorkflowTables, request: ListRequest, { now }: { readonly now: number }): RunList {
+  const { workflow, trouble } = request;
+  const tags: Tag[] = Object.entries(requireTags(request.tags ?? {}));
+  if (trouble === "retrying") tags.push(retryingTag);
+  if (trouble === "unserved" && !isUnservedWorkflow(tables, workflow, now)) return { runs: [], next: undefined };
+  const matches = (run: Readonly<StoredRun>): boolean =>
+    (trouble !== "unserved" || run.stage === "waiting") &&
+    tags.every(([name, value]) => tagsOf(run).some((own) => own[0] === name && own[1] === value));
   const listed: RunSummary[] = [];
   let sizeBytes = 0;
   let passed = 0;
   for (const entry of entriesOf(tables, request, rarestOf(tables, request, tags))) {
     if (listed.length === listedRuns || sizeBytes >= listedBytes || passed === passedRuns)
       return { runs: listed, next: positionOf(entry) };
-    const run = tables.runs.get([request.workflow, entry.id]);
+    const run = tables.runs.get([workflow, entry.id]);
     sizeBytes += run?.outcome?.length ?? 0;
-    if (run !== undefined && tags.every(([name, value]) => run.tags?.[name] === value)) listed.push(summaryOf(run));
+    if (run !== undefined && matches(run)) listed.push(summaryOf(tables, run, now));
     else passed += 1;
   }
   return { runs: listed, next: undefined };
@@ -48,8 +56,6 @@ export function list(tables: WorkflowTables, request: ListRequest): RunList {
 export function positionOf({ startedAt, number }: Readonly<Entry>): RunPosition {
   return [startedAt, number];
 }
-
-type Tag = readonly [name: string, value: string];
 
 /** The tag whose next runs reach furthest. */
 function rarestOf(tables: WorkflowTables, request: ListRequest, tags: readonly Tag[]): Tag | undefined {

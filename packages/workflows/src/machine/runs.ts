@@ -26,7 +26,7 @@ const small = { steps: 16, sizeBytes: 8192 };
 
 export function newWorkflow(name: string): StoredWorkflow {
   const counts = { running: 0, waiting: 0, paused: 0, completed: 0, failed: 0, cancelled: 0 };
-  return { name, ...counts, started: 0, keepMs: defaultKeepMs, lastCode: "" };
+  return { name, ...counts, started: 0, retrying: 0, keepMs: defaultKeepMs, lastCode: "" };
 }
 
 /** Undefined for a new one. @throws RangeError if it cannot be added */
@@ -195,6 +195,7 @@ export class RunLine extends Line<StoredRun, TakenRun> {
   }
 
   override save(): void {
+    for (const run of this.opened) if (run.backoffs !== undefined) this.#noteBackoffs(run);
     super.save();
     const fields = Object.keys(this.workflow) as (keyof StoredWorkflow)[];
     if (fields.some((field) => this.workflow[field] !== this.#stored?.[field]))
@@ -218,6 +219,15 @@ export class RunLine extends Line<StoredRun, TakenRun> {
 
   protected forget(run: StoredRun): number {
     return this.#lifecycleOf(run).forget();
+  }
+
+  #noteBackoffs(run: StoredRun): void {
+    const isRetrying = (run.backoffs ?? 0) > 0 && (run.state === "running" || run.state === "waiting");
+    if (isRetrying === (run.isRetrying ?? false)) return;
+    setTags(this.#runs.tables, run, false);
+    run.isRetrying = isRetrying;
+    setTags(this.#runs.tables, run, true);
+    this.workflow.retrying += isRetrying ? 1 : -1;
   }
 
   #lifecycleOf(run: StoredRun): RunLifecycle {

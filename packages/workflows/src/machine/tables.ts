@@ -38,6 +38,9 @@ export interface StoredRun extends Task {
   signals?: number;
   children?: number;
   waiters?: number;
+  /** The number of its steps in a backoff, and whether it is listed for these. */
+  backoffs?: number;
+  isRetrying?: boolean;
   /** How many of its open steps and entries are of the kind `start`. They do not count for the limit. */
   starts?: number;
   /** The last `order` that it has given out. */
@@ -99,8 +102,8 @@ export interface StoredStep extends OfRun, Ticket, Omit<OpenStep, "until" | "isO
   /** The outcome of a call or child, until it is in the history. */
   readonly value?: string | undefined;
   readonly error?: string | undefined;
-  /** The signals of a wait for several, or the one that stops a step. */
-  readonly names?: readonly string[] | undefined;
+  /** The signal that an operator has sent to it. */
+  answer?: Pick<StoredSignal, "name" | "order"> | undefined;
   /** The id of the child that it has started. */
   readonly child?: string | undefined;
 }
@@ -153,6 +156,8 @@ export interface FailedStepRow extends OfRun, FailedStep {
 export interface StoredWorkflow extends Record<RunState, number> {
   readonly name: string;
   started: number;
+  /** The runs under way that have a step in a backoff. */
+  retrying: number;
   keepMs: number;
   /** The version of the instance that has started last. */
   lastCode: string;
@@ -187,7 +192,17 @@ const runColumns = [
   ...(["waiters", "starts", "news", "childrenAt", "parent", "isCancelling", "endedAt", "outcome", "error"] as const),
   ...(["failedBy", "pauses", "pausedBy", "expectedBy"] as const),
   ...ticketColumns,
-  ...(["tags", "trace", "generation", "events", "eventBytes", "guardian", "dueCancel"] as const),
+  ...([
+    "tags",
+    "trace",
+    "generation",
+    "events",
+    "eventBytes",
+    "guardian",
+    "dueCancel",
+    "backoffs",
+    "isRetrying",
+  ] as const),
 ] as const;
 
 export const workflowTables = builtInTables({
@@ -237,6 +252,7 @@ export const workflowTables = builtInTables({
     "started",
     "keepMs",
     "lastCode",
+    "retrying",
   ]),
   codes: table<StoredCode>()({ key: ["workflow", "code"] }),
   alerts: table<Alerts>()({ key: "workflow" }),

@@ -17,9 +17,9 @@ import { countsOf, read, signals, workflowSummaryOf } from "./reads.ts";
 import { list } from "./run-lists.ts";
 import { workflowLimits } from "./limits.ts";
 import { advance, requireStepKey } from "./reports.ts";
-import { retry, retryChild } from "./retry.ts";
+import { retry, retryChild, retryRefusal } from "./retry.ts";
 import { newWorkflow, Runs, workflowsName, type NewRun } from "./runs.ts";
-import { signal } from "./signals.ts";
+import { answer, signal } from "./signals.ts";
 import { workflowTables } from "./tables.ts";
 
 export interface StartRequest extends NewRun {
@@ -37,6 +37,7 @@ export const workflows = defineBuiltIn(import.meta, {
   commands: {
     startRun: Runs.command(startRun),
     signal: Runs.command(signal),
+    answer: Runs.command(answer),
     cancel: Runs.command(cancel),
     retry: Runs.command(retry),
     remove: Runs.command(remove),
@@ -59,6 +60,7 @@ export const workflows = defineBuiltIn(import.meta, {
     list,
     events,
     signals,
+    retryRefusal,
     counts: ({ workflows: all }, name: string) => countsOf(all.get(name) ?? newWorkflow(name)),
     summaries: (tables, after: string, { now }) =>
       pageByName(tables.workflows, after, (workflow) => workflowSummaryOf(tables, workflow, now)),

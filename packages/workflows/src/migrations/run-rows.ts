@@ -4,6 +4,7 @@ import { inputEntry } from "../machine/history.ts";
 import { nextOrder, OpenSteps } from "../machine/open-steps.ts";
 import { append } from "../machine/stored-history.ts";
 import type { StoredRun, StoredStep, WorkflowTables } from "../machine/tables.ts";
+import { setTags } from "../machine/tags.ts";
 import { decodeEarlierEntry, type EarlierRun, type EarlierStep } from "./earlier-runs.ts";
 
 export interface RunSetting {
@@ -27,6 +28,11 @@ export function writeRun(tables: WorkflowTables, earlier: EarlierRun, setting: R
   }
   writeLists(tables, run, earlier);
   Object.assign(run, stageOf(earlier, steps.dueAt, setting));
+  if (run.backoffs !== undefined && (run.state === "running" || run.state === "waiting")) {
+    run.isRetrying = true;
+    setTags(tables, run, true);
+    tables.workflows.update(run.queue, { retrying: (tables.workflows.get(run.queue)?.retrying ?? 0) + 1 });
+  }
   tables.runs.insert(run);
   countInLine(tables.lines, run);
 }
@@ -82,6 +88,7 @@ function writeStep(tables: WorkflowTables, run: StoredRun, key: string, step: Ea
   if (at === undefined || key.startsWith("signal ")) return;
   tables.agenda.insert({ token: run.token, at, order, key });
   run.agenda = (run.agenda ?? 0) + 1;
+  if (failures !== undefined) run.backoffs = (run.backoffs ?? 0) + 1;
 }
 
 function writeLists(tables: WorkflowTables, run: StoredRun, { signals = [], parents = [], failure }: EarlierRun): void {

@@ -36,7 +36,7 @@ function* stepsOfWorkflow(name: string, workflow: EarlierWorkflow, timers: Reado
   const { runs, counts, started, keepMs, codes = [], lastCode = "", pauses } = workflow;
   yield (tables) => {
     let allPauses = 0;
-    tables.workflows.insert({ name, ...counts, started, keepMs, lastCode });
+    tables.workflows.insert({ name, ...counts, started, retrying: 0, keepMs, lastCode });
     [...codes].forEach(([code, before], index) =>
       tables.codes.insert({ workflow: name, code, order: index + 1, before, pauses: pauses?.get(code) ?? 0 }),
     );

@@ -226,7 +226,7 @@ export class Execution {
       // A signal that is stored for a new wait may have come before the rest of this news.
       if (replay.updateListening() && hasSignals) break;
       // The machine offers a signal until it has heard that it is taken.
-      if (arrival.offer !== undefined && replay.events.some(({ type }) => type === "take")) break;
+      if (arrival.offer !== undefined && replay.events.some(({ type }) => type === "take" || type === "refuse")) break;
       yield* replay.receive(arrival);
     }
     for (let next = this.#ended.shift(); next !== undefined; next = this.#ended.shift()) {

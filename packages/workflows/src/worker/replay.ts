@@ -7,7 +7,7 @@ import type { ErrorClasses } from "@synod/machines/internal";
 import { messageOf } from "@synod/replica/internal";
 import { failureOf } from "../machine/failure.ts";
 import { cancelKey, partsOfKey, startKeyOf, stepKeyOf } from "../machine/history.ts";
-import type { Arrival, Ask, Checked, Ending, OpenStep, StepEvent, StepOutcome } from "../machine/history.ts";
+import type { Arrival, Ask, Ending, OpenStep, StepEvent, StepOutcome } from "../machine/history.ts";
 import { encodeValue, longRun } from "../machine/limits.ts";
 import { divergence, missingChange } from "./divergence.ts";
 import { failedChildrenIn, Failures, partsOf } from "./failures.ts";
@@ -41,6 +41,7 @@ const foreignAwait =
 const facts: ReadonlySet<StepEvent["type"]> = new Set([
   "settle",
   "take",
+  "refuse",
   "output",
   "backoff",
   "changed",
@@ -140,11 +141,12 @@ export class Replay {
 
   /**
    * What the function gets for an input or signal. `isNew` says that a schema has just made it, so that it must be stored. A stored
-   * output stays, but code from before it must still accept what was sent. Otherwise the run is paused, and it returns undefined.
+   * output stays, but code from before it must still accept what was sent. Otherwise it calls `refuse`, and returns undefined.
    */
   *accept(
     { checkedBy, output, ...sent }: Sent & Partial<Readonly<Record<"checkedBy" | "output", string | undefined>>>,
     check: (sent: Sent) => Promise<string> | undefined,
+    refuse = (error: string): void => this.pause(`${error}; deploy code whose schema accepts it`),
   ): Routine<{ readonly value: string; readonly isNew: boolean } | undefined> {
     const stored = { value: output ?? sent.value, isNew: false };
     const checking = checkedBy === undefined || this.#host.isOlderThan(checkedBy) ? check(sent) : undefined;
@@ -153,7 +155,7 @@ export class Replay {
       const value = yield* resultOf(checking);
       return checkedBy === undefined ? { value, isNew: true } : stored;
     } catch (failure) {
-      this.pause(`${messageOf(failure)}; deploy code whose schema accepts it`);
+      refuse(messageOf(failure));
       return undefined;
     }
   }
@@ -176,7 +178,7 @@ export class Replay {
       pending.isWaiting = false;
       this.events.push({ ...pending.ask, key });
     } else if (offer === undefined) yield* this.#give(key, outcome, { type: "settle", key });
-    else yield* this.#give(key, outcome, { type: "take", key, name: offer.name, order: offer.order }, offer.checked);
+    else yield* this.#give(key, outcome, { type: "take", key, name: offer.name, order: offer.order }, offer);
   }
 
   /** Throws RunCancelled wherever the function waits, except at the spared steps. */
@@ -279,14 +281,20 @@ export class Replay {
   }
 
   /** @param event stores the outcome, if it is new */
-  *#give(key: string, given: StepOutcome, event?: StepEvent, checked?: Checked): Routine<void> {
+  *#give(key: string, given: StepOutcome, event?: StepEvent, offer?: Arrival["offer"]): Routine<void> {
     const pending = this.pending.get(key);
     if (pending === undefined) return;
-    const stored = { value: given.sent ?? given.value, checked, checkedBy: given.checkedBy, output: given.value };
+    const stored = {
+      value: given.sent ?? given.value,
+      checked: offer?.checked,
+      checkedBy: given.checkedBy,
+      output: given.value,
+    };
     const isTimeout = given.value === "";
-    const accepted = yield* this.accept(stored, (sent) =>
-      isTimeout ? undefined : pending.check?.(sent, given.signal),
-    );
+    const check = (sent: Sent): Promise<string> | undefined =>
+      isTimeout ? undefined : pending.check?.(sent, given.signal);
+    const refuse = (error: string): void => void this.events.push({ type: "refuse", key, error });
+    const accepted = yield* this.accept(stored, check, offer?.isAnswer === true ? refuse : undefined);
     if (accepted === undefined) return;
     const { value } = accepted;
     if (event !== undefined) this.events.push(event);

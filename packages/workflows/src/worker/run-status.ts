@@ -14,7 +14,7 @@ export interface StepStatus {
   readonly attempts: number;
   /** What a step, a call or a child has returned, or the value of a signal. */
   readonly result: unknown;
-  /** Why its last failed attempt has failed. */
+  /** Why its last failed attempt has failed, or why a wait has refused an operator's signal. */
   readonly error: string | undefined;
   /** Whether it has ended with that error. */
   readonly isFailed: boolean;
@@ -22,6 +22,8 @@ export interface StepStatus {
   readonly isTimedOut: boolean;
   /** The signal that has ended a wait, or stopped a step. */
   readonly signal: string | undefined;
+  /** The signals that it listens for now. */
+  readonly signals: readonly string[];
   /** The id of a child. */
   readonly child: string | undefined;
   /** The limit that holds back its next attempt. */
@@ -55,7 +57,20 @@ export interface RunStatus<Input = unknown, Result = unknown> extends RunSummary
 type Step = Partial<HistoryEntry & OpenStep> & Pick<OpenStep, "key" | "startedAt">;
 
 export function runStatusOf(run: LoadedRun, stored: readonly StoredSignal[]): RunStatus {
-  const { id, state, startedAt, endedAt, error, tags, outcome, limit, parent, generation: continuations } = run;
+  const {
+    id,
+    state,
+    startedAt,
+    endedAt,
+    error,
+    tags,
+    backoff,
+    isUnserved,
+    outcome,
+    limit,
+    parent,
+    generation: continuations,
+  } = run;
   const inbox = stored
     .toSorted((one, other) => one.order - other.order)
     .map(({ name, value }) => ({ name, value: decodeData(value) }));
@@ -66,6 +81,8 @@ export function runStatusOf(run: LoadedRun, stored: readonly StoredSignal[]): Ru
     endedAt,
     error,
     tags,
+    backoff,
+    isUnserved,
     input: decodeData(run.input?.sent ?? run.input?.value ?? ""),
     result: state === "completed" && outcome !== undefined ? valueOf(outcome) : undefined,
     steps: run.history.flatMap(statusOf),
@@ -112,6 +129,7 @@ function statusOf(step: Step): StepStatus | [] {
     isFailed,
     isTimedOut: kind === "signal" && step.value === "",
     signal: step.signal ?? (isSignalled ? name : undefined),
+    signals: step.isListening === true ? (step.names ?? [name]) : [],
     child: awaited,
     limit,
     startedAt,

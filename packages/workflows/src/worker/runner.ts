@@ -272,6 +272,14 @@ function firstPage(
   const history = encodeEntry(inputEntry(input, checked, code));
   const summary = { id, state: "running", startedAt: 0, endedAt: undefined, error: undefined } as const;
   const nothing = { outcome: undefined, isCancelling: false, news: undefined, signals: 0, next: undefined };
-  const family = { tags, trace, generation: 0, parent: undefined, limit: undefined };
+  const family = {
+    backoff: undefined,
+    isUnserved: false,
+    tags,
+    trace,
+    generation: 0,
+    parent: undefined,
+    limit: undefined,
+  };
   return { ...summary, token, hold, revision: 1, expectedBy: code, open, history, first: 0, ...family, ...nothing };
 }

@@ -26,7 +26,7 @@ import { partsOfKey } from "../machine/history.ts";
 import type { RunName, RunState, StoredSignal } from "../machine/history.ts";
 import { defaultKeepMs, encodeSignal, encodeValue, workflowLimits } from "../machine/limits.ts";
 import type { RunSummary } from "../machine/reads.ts";
-import type { RunList, RunPosition } from "../machine/run-lists.ts";
+import type { ListRequest, RunList, RunPosition } from "../machine/run-lists.ts";
 import type { NewRun } from "../machine/runs.ts";
 import type { Started, workflows } from "../machine/workflows.ts";
 import { loadRun, type LoadedRun } from "./load.ts";
@@ -49,8 +49,8 @@ export interface EventOptions extends Pick<CallOptions, "signal"> {
 }
 
 export interface RunListOptions extends QueryOptions {
-  /** All states by default. */
-  readonly state?: RunState | undefined;
+  /** All states by default. `retrying` are the runs with a `backoff`, and `unserved` those with `isUnserved`. */
+  readonly state?: RunState | "retrying" | "unserved" | undefined;
   /** Only the runs that have all of these. */
   readonly tags?: NewRunOptions["tags"];
   readonly isNewestFirst?: boolean | undefined;
@@ -72,6 +72,7 @@ export interface WorkflowOf {
 type SignalInput<Schema> = Schema extends StandardSchema<infer Input, unknown> ? Input : never;
 
 const states: readonly RunState[] = ["running", "waiting", "paused", "completed", "failed", "cancelled"];
+const troubles = { retrying: ["running", "waiting"], unserved: ["running", "paused"] } as const;
 const startOptions: Known<StartOptions> = { id: true, tags: true, ...flowOptions, deadlineMs: true, signal: true };
 const knownOptions: Known<WorkflowOptions> = {
   concurrency: true,
@@ -208,10 +209,7 @@ export class Workflow<
     });
     const { state, tags, isNewestFirst, startedUntil, ...query } = options;
     if (startedUntil !== undefined) requireWhole("startedUntil", startedUntil, 0, Number.MAX_SAFE_INTEGER);
-    if (state !== undefined && !states.includes(state)) {
-      throw new RangeError(`state: expected one of ${states.join(", ")}, got ${state}`);
-    }
-    const wanted = { states: state === undefined ? states : [state], tags, isNewestFirst, startedUntil };
+    const wanted = { ...selectionOf(state), tags, isNewestFirst, startedUntil };
     return leavable((signal) => this.#list(wanted, { ...query, signal }), query.signal);
   }
 
@@ -303,7 +301,7 @@ export class Workflow<
   }
 
   async *#list(
-    wanted: Pick<RunListOptions, "tags" | "isNewestFirst" | "startedUntil"> & { readonly states: readonly RunState[] },
+    wanted: Omit<ListRequest, "workflow" | "from">,
     options: QueryOptions & { signal: AbortSignal },
   ): AsyncGenerator<RunSummary, void> {
     let from: RunPosition | undefined;
@@ -316,4 +314,12 @@ export class Workflow<
       from = page.next;
     } while (from !== undefined);
   }
+}
+
+/** @throws RangeError */
+function selectionOf(state: RunListOptions["state"]): Pick<ListRequest, "states" | "trouble"> {
+  if (state === undefined) return { states };
+  if (state === "retrying" || state === "unserved") return { states: troubles[state], trouble: state };
+  if (states.includes(state)) return { states: [state] };
+  throw new RangeError(`state: expected one of ${[...states, ...Object.keys(troubles)].join(", ")}, got ${state}`);
 }

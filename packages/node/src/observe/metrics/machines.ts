@@ -14,10 +14,19 @@ function byMachine(valueOf: (machine: MachineReport) => number): Metric["read"] 
 /** The runs that need an instance count as the jobs of a queue, so one alarm and one panel cover both. */
 function queuesOf(seen: Parameters<Metric["read"]>[0]): readonly QueueSummary[] {
   const { queues = [], workflows = [] } = executorOf(seen)?.figures ?? {};
-  const ofRuns = workflows.flatMap(({ name, ready: waiting, active, oldestWaitingMs }) =>
+  const ofRuns = workflows.flatMap(({ name, ready: waiting, active, oldestWaitingMs, unserved }) =>
     waiting + active === 0
       ? []
-      : { name: `synod/workflows/${name}`, waiting, delayed: 0, active, dead: 0, oldestWaitingMs },
+      : {
+          name: `synod/workflows/${name}`,
+          waiting,
+          delayed: 0,
+          active,
+          dead: 0,
+          oldestWaitingMs,
+          retrying: 0,
+          unserved,
+        },
   );
   return [...queues, ...ofRuns];
 }
