@@ -1,7 +1,7 @@
 /** Decides which attempts may begin. A step with limits has their permits for one attempt, and waits for them without an instance. */
 import { hasRate, ticketOf, type Ticket } from "@synod/jobs/internal";
 import { requireText } from "@synod/machines/internal";
-import type { Receipt, StepEvent } from "./history.ts";
+import type { Receipt, RunReport, StepEvent } from "./history.ts";
 import type { RunLifecycle } from "./lifecycle.ts";
 import type { StoredStep } from "./tables.ts";
 
@@ -47,7 +47,7 @@ export function grantStep(lifecycle: RunLifecycle, key: string, grant: (ticket: 
 /** What the receipt says about the attempts that a report has asked for. */
 export function permissionsOf(
   lifecycle: RunLifecycle,
-  events: readonly StepEvent[],
+  { events, ending }: RunReport,
 ): Pick<Receipt, "deferred" | "rated"> | undefined {
   const { run, steps } = lifecycle;
   const deferred: string[] = [];
@@ -59,7 +59,9 @@ export function permissionsOf(
     if (step.turn !== undefined || step.at !== undefined) deferred.push(key);
     else if (hasRate(step) || hasRate(run)) rated.push(key);
   }
-  if (rated.length === 0) spendOfRun(lifecycle);
+  // A run that pauses before it has begun must not keep others waiting. It needs another permit when it goes on.
+  if (ending?.type === "pause" && events.every(({ type }) => type === "output")) lifecycle.line.limiters.spend(run);
+  else if (rated.length === 0) spendOfRun(lifecycle);
   return deferred.length + rated.length === 0 ? undefined : { deferred, rated };
 }
 

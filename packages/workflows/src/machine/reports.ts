@@ -42,7 +42,7 @@ export function advance(runs: Runs, report: RunReport): Receipt {
   }
   const { run } = lifecycle;
   runs.limiters.admit();
-  const permissions = permissionsOf(lifecycle, events);
+  const permissions = permissionsOf(lifecycle, report);
   if (ending !== undefined && ending.type !== "wait") giveUp(lifecycle, ending, report);
   if (run.hold !== hold) return { status: run.state === "completed" ? "completed" : "over", arrivals: [] };
   const news = newsOf(runs.tables, run, runs.context.now);
