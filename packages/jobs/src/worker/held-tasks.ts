@@ -7,6 +7,7 @@ export interface Held<Taken extends TakenTask> {
   readonly lost: AbortController;
   /** The term of the lease that has last covered it. */
   term: number;
+  readonly firstTerm: number;
 }
 
 /** This many ids and errors fit into one command, even with 6 bytes for each character. */
@@ -37,7 +38,7 @@ export class HeldTasks<Taken extends TakenTask> {
   }
 
   add(task: Taken, term: number): Held<Taken> {
-    const held = { task, term, lost: new AbortController() };
+    const held = { task, term, firstTerm: term, lost: new AbortController() };
     if (this.live.size === 0) this.term = term;
     this.#hasUncovered ||= term !== this.term;
     this.live.add(held);

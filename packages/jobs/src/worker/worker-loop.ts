@@ -292,7 +292,9 @@ export class WorkerLoop<Taken extends TakenTask> {
   /** Earlier handlers may have blocked the process, so that the lease may have expired. A job is given back then, and a run asks again. */
   #mayStart(held: Held<Taken>): boolean {
     if (!this.#held.live.has(held)) return false;
-    if (!this.#clock.hasExpired) {
+    // A task that was kept after an expiry has lost the permit of its rate.
+    const needsPermit = held.task.hasRate === true && held.term !== held.firstTerm;
+    if (!this.#clock.hasExpired && !needsPermit) {
       if (held.task.hasRate === true) this.#noteBegin(held);
       return true;
     }
