@@ -103,20 +103,20 @@ test("with only the commands, one can find why an order of the shop is stuck, an
   const shop = await Shop.open();
   shop.refused.add("ship/ada");
   for (const path of ["order/ada/1", "order/bob/2", "order/cy/3", "confirm/ada"]) await shop.post(path);
-  await printing("runs workflows", /^checkout +0 +2 +0 +0 +1 +0 +-$/m);
+  await printing("runs workflows", /^checkout +0 +2 +0 +0 +1 +0 +0 +0 +-$/m);
 
   expect((await synod("runs list checkout --state failed")).stdout).toMatch(/^ada +failed .* the card was declined$/m);
   const failed = await printing(
     "runs show checkout ada",
     /step ship +1 .* failed: FinalError: the card was declined$/m,
   );
-  expect(failed).toMatch(/call seats.hold .*\n.* step charge .* completed\n.* signal confirmed .*\n.* sleep /);
+  expect(failed).toMatch(/call seats.hold .*\n.* step charge .* completed.*\n.* signal confirmed .*\n.* sleep /);
   await printing("doctor", /runs have failed: 1 of the workflow "checkout"/);
   shop.refused.clear();
   expect(await follow(failed)).toEqual(ok);
 
   expect(await follow(await printing("runs show checkout bob", /signal confirmed +waits until /))).toEqual(ok);
-  await printing("runs workflows", /^checkout +0 +1 +0 +2 +0 +0 +-$/m);
+  await printing("runs workflows", /^checkout +0 +1 +0 +2 +0 +0 +0 +0 +-$/m);
 
   shop.nameCharge("pay");
   await shop.post("confirm/cy");
@@ -125,12 +125,49 @@ test("with only the commands, one can find why an order of the shop is stuck, an
   shop.nameCharge("charge");
   // Its timer may have tried it already.
   await follow(paused);
-  await printing("runs workflows", /^checkout +0 +0 +0 +3 +0 +0 +-$/m);
+  await printing("runs workflows", /^checkout +0 +0 +0 +3 +0 +0 +0 +0 +-$/m);
   expect(await valueOf("runs list checkout --limit 2")).toMatchObject({
     runs: [{ id: "cy" }, { id: "bob" }],
     hasMore: true,
   });
   expect(await valueOf("runs show checkout cy")).toMatchObject({ result: "shipped" });
+});
+
+test("without an id, one finds the orders whose step keeps failing, and gets all of them going", async () => {
+  await using cluster = await (await Shop.open()).connect();
+  let isDown = true;
+  const charge = (at: number) =>
+    isDown && at % 10 === 0 ? Promise.reject(new Error("the provider says 500")) : "paid";
+  const slow = { backoffMs: 3_600_000 };
+  const orders = cluster.workflow("orders", (run, at: number) => run.step("charge", () => charge(at), slow));
+  const tagsOf = (at: number) => ({ tenant: at < 100 ? "acme" : "other" });
+  await Promise.all(Array.from({ length: 500 }, (_, at) => orders.start(at, { id: `o${at}`, tags: tagsOf(at) })));
+  await printing("runs workflows", /^orders +0 +50 +0 +450 +0 +0 +50 +0 +-$/m);
+  await printing("doctor", /wait for their next attempt: 50 of the workflow "orders"/);
+  await printing("runs list orders --state retrying", /^o490 +waiting .* charge: next attempt at .* says 500$/m);
+  await printing("runs show orders o0", /^tags +tenant=acme$[^]*try it now with: synod runs retry orders o0/m);
+  isDown = false;
+
+  const refusal = { code: 1, stderr: expect.stringContaining("matches 50 runs, and nothing was changed") };
+  expect(await synod("runs retry orders --state retrying")).toMatchObject(refusal);
+  for (const line of ["runs remove orders", "runs remove orders o1 --state completed"])
+    expect(await synod(line)).toMatchObject({ code: 1, stderr: expect.stringContaining("either an id, or a filter") });
+  expect(await valueOf("runs cancel orders --tag tenant=acme --force --yes")).toEqual({
+    matched: 100,
+    done: 10,
+    skipped: 90,
+  });
+  expect(await valueOf("runs retry orders --state retrying --yes")).toEqual({ matched: 40, done: 40, skipped: 0 });
+  await printing("runs workflows", /^orders +0 +0 +0 +490 +0 +10 +0 +0 +-$/m);
+  await printing("runs show orders o490", /step charge +2 .* completed: "paid"; the last failure/);
+
+  const mails = cluster.queue<number>("mails", slow);
+  await using _worker = mails.work(({ attempt }) => attempt > 1 || Promise.reject(new Error("busy")), { onError() {} });
+  await Promise.all([1, 2, 3].map((data) => mails.add(data)));
+  await printing("jobs queues", /^mails +0 +3 +0 +0 +3 +0 +-$/m);
+  await printing("jobs list mails --state retrying", /delayed +1 +next attempt at .* busy$/m);
+  expect(await valueOf("jobs retry mails --state retrying --yes")).toMatchObject({ done: 3 });
+  await printing("jobs queues", /no queue has jobs/);
 });
 
 test("the commands show machines, jobs, schedules and locks, keep text harmless, and explain a wrong word", async () => {
@@ -142,7 +179,7 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
   const store = cluster.client();
   await mails.add(new Map([[evil, 1n]]), { id: "first", attempts: 1 });
   const worker = mails.work(() => Promise.reject(new Error(evil)), { onError: () => undefined });
-  await printing("jobs queues", /^mails +0 +0 +0 +1 +-$/m);
+  await printing("jobs queues", /^mails +0 +0 +0 +1 +0 +0 +-$/m);
   await worker.close();
   await cluster.schedule(`nightly${evil}`, { cron: "0 3 * * *" }, () => undefined);
   await store.lock("cleaner", { holder: evil });
@@ -217,7 +254,10 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
     "runs cancel checkout ada",
   ])
     expect(await synod(line), line).toEqual(ok);
-  await printing("runs show checkout ada", /^state +cancelled$[^]* step refund .* completed\n.* call seats.release /m);
+  await printing(
+    "runs show checkout ada",
+    /^state +cancelled$[^]* step refund .* completed.*\n.* call seats.release /m,
+  );
   expect(await valueOf("machines call seats taken")).toEqual([evil]);
   await printing("jobs queues", /no queue has jobs/);
   expect(await valueOf("schedules")).toHaveLength(1);
@@ -228,7 +268,7 @@ test("the commands show machines, jobs, schedules and locks, keep text harmless,
   await printing("runs show orphans bob", /It waits for a signal/);
   await orphans.close();
   expect(await synod("runs signal orphans bob later --early")).toEqual(ok);
-  await printing("runs show orphans bob", /^signals not taken +later$/m);
+  await printing("runs show orphans bob", /^signals not taken +later true$/m);
   expect(await synod("runs cancel orphans bob")).toEqual(ok);
   await printing("runs cancel orphans bob", /already being cancelled; --force/);
   for (const line of ["runs cancel orphans bob --force", "runs remove orphans bob"])
