@@ -105,6 +105,7 @@ describe("jobs", () => {
   });
 
   test.each([
+    [{ concurrency: null }, "concurrency: expected { key, max }"],
     [{ concurrency: 5 }, "concurrency: expected { key, max }"],
     [{ concurrency: { key: "a", max: 0 } }, "concurrency.max: expected a whole number from 1"],
     [{ concurrency: { key: "a", max: 1, perMs: 5 } }, "concurrency: expected { key, max }"],

@@ -1,5 +1,6 @@
 import { testCluster } from "@synod/client/testing";
 import { RunNotFound } from "@synod/machines/internal";
+import type { StepAttempt } from "@synod/workflows";
 import { once } from "node:events";
 import { describe, expect, test } from "vitest";
 
@@ -25,6 +26,7 @@ describe("events", () => {
     expect((await Array.fromAsync(events)).map(({ value }) => value)).toEqual(["b", new Date(0), undefined]);
     expect((await Array.fromAsync(chat.events("ada", { from: 2 }))).map(({ offset }) => offset)).toEqual([2, 3]);
     expect(await Array.fromAsync(chat.events("ada", { from: 4 }))).toEqual([]);
+    await expect(chat.events("ada", { from: 5 }).next()).rejects.toThrow("has only 4 events");
     await expect(chat.events("bob").next()).rejects.toThrow(RunNotFound);
   });
 
@@ -58,6 +60,24 @@ describe("events", () => {
     expect(events.map(({ value, isRepeat }) => `${isRepeat ? "|" : ""}${value}`).join(" ")).toBe(
       "a1 b1 |a2 b2 |a3 b3 |a4 b4",
     );
+  });
+
+  test("mark a repeated attempt that emits nothing, and end with the reader's signal", async () => {
+    await using cluster = testCluster();
+    const chat = cluster.workflow("chat", async (run) => {
+      const answer = ({ emit, attempt }: StepAttempt) =>
+        attempt > 1 || emit("a").then(() => Promise.reject(new Error("refused")));
+      await run.step("answer", answer, { backoffMs: 0 });
+      await run.waitFor("never");
+    });
+    const [{ id }, left] = [await chat.start(), new AbortController()];
+    const reading = Array.fromAsync(chat.events(id, { signal: left.signal }));
+    await cluster.advance(0);
+    left.abort();
+    expect(await reading).toMatchObject([
+      { value: "a", isRepeat: false },
+      { value: undefined, isRepeat: true },
+    ]);
   });
 
   test("slow a step down that awaits emit, refuse one that never does, and the oldest go", async () => {

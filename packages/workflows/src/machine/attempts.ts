@@ -1,6 +1,7 @@
 /** Decides which attempts may begin. A step with limits has their permits for one attempt, and waits for them without an instance. */
 import { hasRate, ticketOf, type Ticket } from "@synod/jobs/internal";
 import { requireText } from "@synod/machines/internal";
+import { outdateEvents } from "./events.ts";
 import type { Receipt, RunReport, StepEvent } from "./history.ts";
 import type { RunLifecycle } from "./lifecycle.ts";
 import type { StoredStep } from "./tables.ts";
@@ -13,6 +14,7 @@ export function askForAttempt(
   const { run, steps, context } = lifecycle;
   const { limiters } = lifecycle.line;
   const known = steps.get(key);
+  outdateEvents(lifecycle, key);
   if (known === undefined) steps.open(key, context.now);
   else if (known.at !== undefined) steps.schedule(known, undefined);
   if (flow === undefined && until === undefined && known?.limits === undefined) return;

@@ -1,7 +1,7 @@
 /** What the steps of a run have emitted: a log with offsets from 0, of which the run keeps the end. */
 import { notFound, requireText, requireWhole } from "@synod/machines/internal";
 import type { RunName, StepEvent } from "./history.ts";
-import { workflowLimits } from "./limits.ts";
+import { encodeValue, workflowLimits } from "./limits.ts";
 import type { EventBatch, StoredRun, WorkflowContext, WorkflowTables } from "./tables.ts";
 
 export interface EventCursor extends RunName {
@@ -24,15 +24,20 @@ const batchBytes = 64;
 /** A command deletes this many batches, and a timer the rest. */
 const pageRows = 500;
 
+interface OpenRun {
+  readonly tables: WorkflowTables;
+  readonly run: StoredRun;
+}
+
 export function emit(
-  { tables, run }: { readonly tables: WorkflowTables; readonly run: StoredRun },
+  { tables, run }: OpenRun,
   { key, values, isFirst }: Extract<StepEvent, { readonly type: "emit" }>,
 ): void {
   const { token, generation = 0 } = run;
   requireWhole("the number of events", values.length, 1);
   for (const value of values) requireText("event", value, workflowLimits.valueBytes);
   const isRepeat = isFirst && tables.emitters.get([token, key]) !== undefined;
-  if (isFirst) tables.emitters.put({ token, key });
+  if (isFirst) tables.emitters.put({ token, key, isOutdated: false });
   run.events = (run.events ?? 0) + values.length;
   const batch = tables.events.put({ token, end: run.events, key, generation, values, isRepeat });
   run.eventBytes = (run.eventBytes ?? 0) + sizeOf(batch);
@@ -44,11 +49,32 @@ export function emit(
   }
 }
 
-/** @throws RunNotFound; RangeError if the run no longer has the event `from` */
+/** Another attempt of the step may begin. */
+export function outdateEvents({ tables: { emitters }, run }: OpenRun, key: string): void {
+  const emitter = run.events === undefined ? undefined : emitters.get([run.token, key]);
+  if (emitter?.isOutdated === false) emitters.put({ ...emitter, isOutdated: true });
+}
+
+/** The step has its result. If that attempt has emitted nothing, readers must still learn that the earlier events do not count. */
+export function endEvents(open: OpenRun, key: string): void {
+  const { tables, run } = open;
+  const emitter = run.events === undefined ? undefined : tables.emitters.get([run.token, key]);
+  if (emitter === undefined) return;
+  if (emitter.isOutdated)
+    emit(open, { type: "emit", key, values: [encodeValue("an event", undefined)], isFirst: true });
+  tables.emitters.delete([run.token, key]);
+}
+
+/** @throws RunNotFound; RangeError if the run no longer has the event `from`, or not yet the one before it */
 export function events(tables: WorkflowTables, { workflow, id, from, token }: EventCursor): EventPage {
   if (from !== undefined) requireWhole("from", from, 0, Number.MAX_SAFE_INTEGER);
   const run = tables.runs.get([workflow, id]);
   if (run === undefined || (token ?? run.token) !== run.token) throw notFound(workflow, id);
+  const { events: count = 0 } = run;
+  if (from !== undefined && from > count)
+    throw new RangeError(
+      `from: the run ${id} has only ${count} events, as after a restore; read them again from the start`,
+    );
   const batches: EventBatch[] = [];
   let sizeBytes = 0;
   for (const batch of tables.events.rows([run.token], { from: (from ?? 0) + 1 })) {

@@ -7,7 +7,7 @@ import { cancelledOutcome } from "./cancel.ts";
 import { startChild } from "./children.ts";
 import { continueWith } from "./continue.ts";
 import { notePause } from "./deploys.ts";
-import { emit } from "./events.ts";
+import { emit, endEvents } from "./events.ts";
 import { failureOf } from "./failure.ts";
 import { inputKey } from "./history.ts";
 import type { Ending, Receipt, RunReport, StepEvent, StepOutcome } from "./history.ts";
@@ -192,6 +192,7 @@ function settle(lifecycle: RunLifecycle, { key, outcome: given }: EventOf<"settl
   const outcome = requireOutcome(arrived ?? given);
   const signal = given?.signal === undefined ? undefined : takeStop(lifecycle, step);
   steps.close(step);
+  if (outcome.error === undefined) endEvents(lifecycle, key);
   // An outcome that has arrived is counted already.
   run.sizeBytes -= step.value?.length ?? 0;
   record(lifecycle, step, signal === undefined ? outcome : { ...outcome, signal });

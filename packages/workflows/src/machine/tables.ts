@@ -142,6 +142,13 @@ export interface EventBatch extends OfRun {
   readonly isRepeat: boolean;
 }
 
+/** A step that has emitted events, and has no result. It outlasts the step's failure, which a retry removes from the history. */
+export interface Emitter extends OfRun {
+  readonly key: string;
+  /** Whether another attempt was asked for since. */
+  readonly isOutdated: boolean;
+}
+
 /** Sorts the runs with a tag as `byState` sorts all. */
 export interface TaggedRun extends Pick<StoredRun, "queue" | "state" | "startedAt" | "number" | "id"> {
   readonly name: string;
@@ -229,8 +236,7 @@ export const workflowTables = builtInTables({
     "values",
     "isRepeat",
   ]),
-  /** The steps that have emitted events. It outlasts their failures, which a retry removes from the history. */
-  emitters: table<OfRun & { readonly key: string }>()({ key: ["token", "key"] }),
+  emitters: table<Emitter>()({ key: ["token", "key"] }),
   tagged: withColumns(table<TaggedRun>()({ key: ["queue", "name", "value", "state", "startedAt", "number"] }), [
     "queue",
     "name",

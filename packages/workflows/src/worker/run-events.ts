@@ -1,5 +1,5 @@
 /** Follows what the steps of a run emit. */
-import { Cancelled, Closed, requireWanted, type ClientOf } from "@synod/calls/internal";
+import { Closed, type ClientOf } from "@synod/calls/internal";
 import { decodeData } from "@synod/jobs/internal";
 import type { EventCursor, EventPage } from "../machine/events.ts";
 import { partsOfKey } from "../machine/history.ts";
@@ -13,7 +13,7 @@ export interface RunEvent<Value = unknown> {
   /** The name of the step that has emitted it, and the `key` of its attempts. */
   readonly step: string;
   readonly key: string;
-  /** The step has begun again with this event, so the earlier events with its `key` no longer count. */
+  /** The step has begun again with this event, so the earlier events with its `key` no longer count. The value is undefined if that attempt emits nothing. */
   readonly isRepeat: boolean;
 }
 
@@ -26,14 +26,16 @@ export async function* runEvents(
 ): AsyncGenerator<RunEvent, void> {
   let cursor = start;
   for (;;) {
-    const { token, batches, isLast } = await nextPage(client, cursor, signal);
+    const page = await nextPage(client, cursor, signal);
+    if (page === undefined) return;
+    const { token, batches, isLast } = page;
     for (const { end, key: stepKey, generation, values, isRepeat } of batches) {
       const { name: step } = partsOfKey(stepKey);
       const key = attemptKeyOf({ ...start, key: stepKey, generation });
       for (const [at, value] of values.entries()) {
         const offset = end - values.length + at;
         if (offset < (cursor.from ?? 0)) continue;
-        requireWanted(signal);
+        if (signal.aborted) return;
         yield { value: decodeData(value), offset, step, key, isRepeat: isRepeat && at === 0 };
       }
     }
@@ -42,8 +44,10 @@ export async function* runEvents(
   }
 }
 
-async function nextPage(client: Client, cursor: EventCursor, signal: AbortSignal): Promise<EventPage> {
+/** Undefined if the signal has fired. */
+async function nextPage(client: Client, cursor: EventCursor, signal: AbortSignal): Promise<EventPage | undefined> {
   for await (const page of client.events.subscribe(cursor, { signal }))
     if (page.isLast || page.batches.length > 0) return page;
-  throw signal.aborted ? new Cancelled({ reason: signal.reason }) : new Closed();
+  if (signal.aborted) return undefined;
+  throw new Closed();
 }

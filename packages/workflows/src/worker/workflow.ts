@@ -132,8 +132,9 @@ export class Workflow<
   async start(...[value, options = {}]: InputAnd<Input, StartOptions>): Promise<StartedRun<Result>> {
     requireKnown("start", options, startOptions);
     const { id = newId(), tags, concurrency, rate, priority, ...call } = options;
-    const more =
-      (tags ?? concurrency ?? rate ?? priority) === undefined ? undefined : { tags, concurrency, rate, priority };
+    const more = [tags, concurrency, rate, priority].every((each) => each === undefined)
+      ? undefined
+      : { tags, concurrency, rate, priority };
     const run = { ...more, ...this.#named(id), input: encodeValue("the input of a run", value) };
     const schema = this.#definition?.input;
     const checking = schema && check(schema, run.input, `the workflow ${this.name}`);
@@ -185,8 +186,8 @@ export class Workflow<
   }
 
   /**
-   * What the steps of a run emit, in that order. It waits for further events until the run has ended, also while nodes fail. Rejects
-   * with RunNotFound, and with a RangeError if the run no longer has the event `from`.
+   * What the steps of a run emit, in that order. It waits for further events until the run has ended or the signal fires, also while nodes fail. Rejects
+   * with RunNotFound, and with a RangeError if the run lacks the event `from`.
    */
   events<Value = unknown>(id: string, options: EventOptions = {}): AsyncGenerator<RunEvent<Value>, void> {
     requireKnown("events", options, { from: true, signal: true });
