@@ -32,7 +32,7 @@ export const sections: readonly Section[] = [
   section(
     "Workflows",
     "synod",
-    "WorkflowOptions Workflow Run StepOptions StepAttempt StartOptions CancelOptions StartedRun RunStatus RunSummary StepStatus",
+    "WorkflowOptions Workflow Run StepOptions StepAttempt StartOptions FlowOptions CancelOptions RunListOptions EventOptions RunEvent StartedRun RunStatus RunSummary StepStatus",
   ),
   section("Unit tests", "synod/client/testing", "testCluster TestCluster TestClusterOptions"),
   section("Testing a machine", "synod/simulator", "testMachine MachineTest"),

@@ -43,7 +43,7 @@ export type {
 export type { AddedJob } from "@synod/machines/internal";
 export type { CompletedJob, JobInfo, JobListOptions, JobState } from "@synod/jobs/internal/worker";
 export type { Job, JobCounts, DeadLetter, Schedule, ScheduledRun, ScheduleOptions } from "@synod/jobs/internal/worker";
-export type { FlowOptions, JobOptions, NewRunOptions } from "@synod/machines/internal";
+export type { FlowOptions, JobOptions } from "@synod/machines/internal";
 
 // Workflows
 export type { Run, RunStatus, SignalSchemas, StartedRun, StartOptions } from "@synod/workflows/internal/worker";

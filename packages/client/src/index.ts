@@ -70,7 +70,7 @@ export type { ClientOf } from "@synod/calls/internal";
 export { CallAborted, InvalidInput, QuotaExceeded } from "@synod/machines/internal";
 export { DuplicateKey, IndexNotReady, RowNotFound } from "@synod/machines/internal";
 export type { CloseOptions } from "@synod/jobs/internal/worker";
-export type { AddedJob, FlowOptions, JobOptions, NewRunOptions } from "@synod/machines/internal";
+export type { AddedJob, FlowOptions, JobOptions } from "@synod/machines/internal";
 export type { AddOptions, DeadLetter, Job, JobCounts } from "@synod/jobs/internal/worker";
 export type { CompletedJob, JobInfo, JobListOptions, JobState } from "@synod/jobs/internal/worker";
 export type { Queue, QueueOptions, QueueWorker, WorkOptions } from "@synod/jobs/internal/worker";

@@ -44,3 +44,13 @@ export function defineOrders(cluster: Cluster, pay: (id: string) => string) {
   });
   return { orders, parcels };
 }
+
+export const oneAtATime = { concurrency: { key: "chats", max: 1 }, tags: { tenant: "acme" } };
+
+export function defineChats(cluster: Cluster) {
+  return cluster.workflow("chat", async (run) => {
+    const message = await run.waitFor("message");
+    await run.step("answer", ({ emit }) => emit(message), { rate: { key: "model", max: 3, perMs: dayMs } });
+    return message === "bye" ? undefined : run.continueWith();
+  });
+}

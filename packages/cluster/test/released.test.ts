@@ -14,7 +14,7 @@ import { editedSeats } from "./edited-seats.ts";
 import { newFolder } from "./folders.ts";
 import { patient } from "./load.ts";
 import { seats, SoldOut } from "./released-machines.ts";
-import { dayMs, defineOrders, notes } from "./released-tables.ts";
+import { dayMs, defineChats, defineOrders, notes } from "./released-tables.ts";
 import { importers, seatsWithReport } from "./reported-imports.ts";
 
 const released = join(import.meta.dirname, "released");
@@ -241,5 +241,12 @@ test("format 6 opens whole with its file of rows", async () => {
   expect([await orders.retry("failed"), await parcels.signal("parcel", "delivered", "home")]).toEqual([true, true]);
   expect(await orders.result("failed")).toEqual([1100, "now", undefined]);
   expect(await orders.result("child")).toEqual([1100, "now", "home"]);
+
+  // The second chat begins after the first, which has used up the rate by then.
+  const chats = defineChats(cluster);
+  for (const id of ["bob", "ada"]) await chats.signal(id, "message", "bye");
+  expect(await Array.fromAsync(chats.events("ada"), ({ value }) => value)).toEqual(["one", "two", "bye"]);
+  await expect.poll(() => chats.get("bob")).toMatchObject({ waitsFor: [{ limit: { kind: "rate", key: "model" } }] });
+  expect(await Array.fromAsync(chats.list({ tags: { tenant: "acme" } }), ({ id }) => id)).toEqual(["ada", "bob"]);
   expect(notices).toEqual([]);
 });

@@ -13,6 +13,10 @@ function start() {
       commands: {
         add: (_state, names: readonly string[], { queue }) => names.forEach((name) => queue(name).add(1)),
         start: (_state, names: readonly string[], { workflow }) => names.forEach((name) => workflow(name).start(1)),
+        limit(_state, names: readonly string[], { queue }) {
+          for (const key of names) for (const _ of "abc") queue("jobs").add(1, { concurrency: { key, max: 1 } });
+          for (const _ of "ab") queue("jobs").add(1, { key: "ada@example.com" });
+        },
         failLater: (_state, _input, { after }) => after(10).fail(),
         fail: (): void => JSON.parse("{"),
         slow: (): void => void (executor.clocks.steadyMs += 7),
@@ -24,6 +28,16 @@ function start() {
 }
 
 const names = Array.from({ length: 150 }, (_, index) => `n${index}`);
+
+test("the first 100 limits that something waits for have names, but never the key of a job", () => {
+  const { command, setTime, takeFigures } = start();
+  command("limit", names);
+  setTime(1000);
+  const { limiters = [] } = takeFigures() ?? {};
+  expect(limiters).toHaveLength(101);
+  expect(limiters[0]).toEqual({ kind: "concurrency", key: "n0", waiting: 2 });
+  expect(limiters.at(-1)).toEqual({ kind: "", key: "", waiting: 50 * 2 + 1 });
+});
 
 test("beyond 100 queues, those in trouble keep their names, and the others are added up", () => {
   const { command, setTime, takeFigures } = start();
