@@ -2,6 +2,7 @@ import { FinalError } from "@synod/client";
 import type { Locator } from "playwright-core";
 import { afterAll, afterEach, expect, test, vi } from "vitest";
 import { openShop } from "./shop.ts";
+import { errors, visitWith } from "./visit.ts";
 
 /** The provider refuses each of these paths once. */
 const refusals = new Map([
@@ -16,24 +17,9 @@ const shop = await openShop((path) => {
 await shop.post("/order/ada/12");
 const { cluster } = shop;
 const store = cluster.client();
-const errors: string[] = [];
 
 /** Each test has a page of its own, because they mostly wait, and do that at the same time. */
-async function visit(link = shop.link, width = 1100) {
-  const page = await shop.browser.newPage({ viewport: { width, height: 700 } });
-  page.setDefaultTimeout(60_000);
-  page.on("pageerror", ({ message }) => errors.push(message));
-  page.on("console", (message) => /Content Security|Trusted/.test(message.text()) && errors.push(message.text()));
-  await page.goto(link);
-  return {
-    page,
-    open: (address: string) => page.goto(link.replace(/#.*/, `#${address}`)),
-    follow: (name: string) => page.getByRole("link", { name, exact: true }).first().click(),
-    press: (name: string) => page.getByRole("button", { name, exact: true }).click(),
-    see: (text: string | RegExp) => page.getByText(text).first().waitFor(),
-    [Symbol.asyncDispose]: () => page.close(),
-  };
-}
+const visit = (link = shop.link, width?: number) => visitWith(shop.browser, link, width);
 
 const until = (check: () => Promise<unknown>) => vi.waitUntil(check, { timeout: 60_000 });
 const hasFocus = (element: Locator) => element.evaluate((each) => each.matches(":focus"));
@@ -77,6 +63,9 @@ test.concurrent("with only the console, one can find why an order of the shop is
   await follow("Machines");
   await follow("seats");
   await see('"12"');
+  await page.getByLabel("Member").fill(" 12\t");
+  await press("Find");
+  await see("string of 2 characters");
 });
 
 test.concurrent("a run is cancelled by keyboard, and only after the confirmation", async () => {
@@ -102,13 +91,17 @@ test.concurrent("a run is cancelled by keyboard, and only after the confirmation
   await page.keyboard.press("Enter");
   await tabTo(page.getByRole("button", { name: "Cancel the run" }));
   await page.keyboard.press("Enter");
-  await see("The run is being cancelled.");
+  await see("The cancel was sent.");
   await until(async () => (await shop.post("/status/bob")) === "cancelled");
+  await page.getByText("The cancel was sent.").waitFor({ state: "detached" });
 });
 
 test.concurrent("a run that no instance works on is cancelled by force, and removed", async () => {
   await using visited = await visit();
-  const { open, press, see } = visited;
+  const { page, open, press, see } = visited;
+  // The actions come also if the first request fails.
+  await page.route("**/api/session", (route) => route.abort(), { times: 1 });
+  await page.reload();
   const orphans = cluster.workflow("orphans");
   await orphans.start(undefined, { id: "cy" });
   await open("run?workflow=orphans&id=cy");
@@ -125,6 +118,9 @@ test.concurrent("keys come in pages with addresses, and updates move neither the
   await using visited = await visit();
   const { page, open, follow, press, see } = visited;
   await Promise.all(Array.from({ length: 60 }, (_, index) => store.put(`city/${100 + index}`, "old")));
+  const long = `${"long ".repeat(100)}end`;
+  await store.put("city/140", long);
+  await store.put("city/140", "old");
   await open("keys");
   await page.getByLabel("Prefix").fill("city/");
   await press("Find");
@@ -139,8 +135,18 @@ test.concurrent("keys come in pages with addresses, and updates move neither the
 
   await link.click();
   await see("History");
-  expect(await page.locator("tbody code").allInnerTexts()).toEqual(["new", "old"]);
+  expect(await page.locator("tbody code").allInnerTexts()).toEqual([
+    "new",
+    "old",
+    expect.stringContaining("long ..."),
+    "old",
+  ]);
+  await page.locator("tbody a").nth(2).click();
+  await see(long);
   await page.goBack();
+  await page.goBack();
+  await until(() => hasFocus(link));
+  expect((await link.boundingBox())?.y).toBeCloseTo(place?.y ?? NaN, -0.5);
   await follow("Next page");
   await page.reload();
   await see("city/159");
@@ -170,7 +176,7 @@ test.concurrent("hostile text stays text, and fits a phone", async () => {
     expect(await page.locator("img").count()).toBe(0);
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(360);
   };
-  const paths = { Keys: [text], Schedules: [], Locks: [], Workflows: [text, text], Queues: ["1 dead", text] };
+  const paths = { Keys: [text], Schedules: [], Locks: [], Workflows: [text, text], Queues: [text, text] };
   for (const [section, links] of Object.entries(paths)) {
     for (const name of [section, ...links]) {
       await page
@@ -183,25 +189,57 @@ test.concurrent("hostile text stays text, and fits a phone", async () => {
   await press("Retry…");
   await check();
   await press("Retry the job");
-  await see("The job is back in its queue.");
+  await see("The job was put back in its queue.");
   expect(await queue.counts()).toMatchObject({ waiting: 1, dead: 0 });
 });
 
 test.concurrent("shows nothing without its token, and offers no actions with read-only credentials", async () => {
-  await using visited = await visit(shop.readerLink.replace(/#.*/, "#workflows"));
+  const readerLink = await shop.startReader();
+  await using visited = await visit(readerLink.replace(/#.*/, "#workflows"));
   const { page, open, see } = visited;
   await shop.post("/order/eve/14");
   await see("This page needs its link");
-  await page.goto(shop.readerLink);
+  await page.goto(readerLink);
   await see("read-only");
   await open("run?workflow=checkout&id=eve");
   await see("Waits for this signal");
   expect(await page.getByRole("button").count()).toBe(0);
 
-  const { origin, hash } = new URL(shop.readerLink);
+  const { origin, hash } = new URL(readerLink);
   const headers = { authorization: hash.replace("#token=", "Bearer ") };
-  const body = JSON.stringify({ workflow: "checkout", id: "eve" });
+  const startedAt = String((await cluster.workflow("checkout").get("eve"))?.startedAt);
+  const body = JSON.stringify({ workflow: "checkout", id: "eve", startedAt });
   expect((await fetch(`${origin}/api/cancel-run`, { method: "POST", headers, body })).status).toBe(403);
+});
+
+test.concurrent("a run shows its results, signals and family, and schedules and locks are exact", async () => {
+  await using visited = await visit();
+  const { page, open, follow, see } = visited;
+  await using part = cluster.workflow("part", () => "small");
+  await using whole = cluster.workflow("whole", async (run) => {
+    await run.step("read", () => `${"page ".repeat(100)}end`);
+    await (await run.start(part, undefined, { id: "kid" })).result();
+    await run.waitFor(["yes", "no"]);
+  });
+  await whole.start(undefined, { id: "mum", tags: { tenant: "acme" } });
+  await whole.signal("mum", "early", 77);
+  await open("run?workflow=whole&id=mum");
+  await see("Waits for this signal");
+  expect(await page.locator("main").innerText()).toMatch(/GMT\+9.*tenant=acme.*"small".*not taken.*early\s+77/s);
+  await follow("kid");
+  await follow("mum");
+  await follow("Show all");
+  await see("page end");
+
+  await using _schedule = await cluster.schedule("long day", { everyMs: 25 * 3_600_000 }, () => {});
+  await follow("Schedules");
+  await see("every 1 d 1 h");
+  const lock = await store.lock("desk", { holder: "ada" });
+  const waiting = cluster.client().lock("desk", { holder: "bob" });
+  await follow("Locks");
+  await page.getByRole("row", { name: /desk.*ada.*bob/ }).waitFor();
+  await lock.release();
+  await (await waiting).release();
 });
 
 // Its runs would push those of the tests above off their first page.

@@ -15,7 +15,7 @@ import { chromium } from "playwright-core";
 export const root = join(import.meta.dirname, "../../..");
 
 /** @param statusOf the provider's answer to a path such as /charge/ada */
-export async function openShop(statusOf: (path: string) => number) {
+export async function openShop(statusOf: (path: string) => number, service = "examples/08-service/service.ts") {
   const dir = await mkdtemp(join(tmpdir(), "synod-console-"));
   const [providerPort, shopPort, peerPort] = await freePorts(3);
   const peer = `127.0.0.1:${peerPort}`;
@@ -50,7 +50,7 @@ export async function openShop(statusOf: (path: string) => number) {
     JSON.stringify({ clients: { tokens: [{ name: "reader", may: "read", sha256 }] } }),
   );
   const [{ child: instance }, browser] = await Promise.all([
-    start([join(root, "examples/08-service/service.ts"), String(shopPort), `http://127.0.0.1:${providerPort}`], {
+    start([join(root, service), String(shopPort), `http://127.0.0.1:${providerPort}`], {
       ...{ SYNOD_PEERS: peer, SYNOD_LISTEN: peer, SYNOD_OBSERVE: "127.0.0.1:0" },
       ...{ SYNOD_SECRET: secret, SYNOD_DATA: "data", SYNOD_CONFIG: "node.yaml" },
     }),
@@ -59,14 +59,14 @@ export async function openShop(statusOf: (path: string) => number) {
       args: ["--no-sandbox", "--disable-gpu", "--disable-gpu-compositing", "--disable-software-rasterizer"],
     }),
   ]);
-  const [link, readerLink, cluster] = await Promise.all([
+  const [link, cluster] = await Promise.all([
     startConsole({ SYNOD_SECRET: secret }),
-    startConsole({ SYNOD_TOKEN: readerToken }, "--authority", "data/tls/authority.pem"),
     connect({ endpoints: [peer], tls: keysFromSecret(secret), deadlineMs: 60_000 }),
   ]);
 
   return {
-    ...{ link, readerLink, cluster, browser, instance },
+    ...{ link, cluster, browser, instance },
+    startReader: () => startConsole({ SYNOD_TOKEN: readerToken }, "--authority", "data/tls/authority.pem"),
     post: async (path: string) => (await fetch(`http://127.0.0.1:${shopPort}${path}`, { method: "POST" })).text(),
     async close(): Promise<void> {
       await Promise.all([browser.close(), cluster.close()]);

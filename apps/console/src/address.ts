@@ -1,5 +1,6 @@
 /** The address of a view is `#VIEW?PARAMETERS`. The link that the server prints is `#token=TOKEN`. */
 import { signal } from "@preact/signals";
+import { changePlace } from "./place.ts";
 
 export type Parameters = Readonly<Record<string, string | undefined>>;
 
@@ -16,6 +17,7 @@ export function followAddress(): void {
       // An address can then be copied or shown without the token.
       history.replaceState(null, "", "#nodes");
     }
+    changePlace();
     address.value = location.hash.slice(1) || "nodes";
   };
   addEventListener("hashchange", read);

@@ -3,15 +3,17 @@ import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { address, linkTo, partsOf, token, type Parameters } from "./address.ts";
-import { asked, Confirmation, mayWrite, notice } from "./confirmation.tsx";
+import { asked, Confirmation, mayWrite } from "./confirmation.tsx";
+import { clearNotice, notice } from "./notice.ts";
 import { Heading } from "./parts.tsx";
 import { read } from "./server.ts";
-import { Key, Keys } from "./views/keys.tsx";
+import { Bulk } from "./views/bulk.tsx";
+import { Key, Keys, Version } from "./views/keys.tsx";
 import { Locks } from "./views/locks.tsx";
 import { Machines, State } from "./views/machines.tsx";
 import { Nodes } from "./views/nodes.tsx";
 import { Job, Jobs, Queues } from "./views/queues.tsx";
-import { Run } from "./views/run.tsx";
+import { Run, RunValue } from "./views/run.tsx";
 import { Schedules } from "./views/schedules.tsx";
 import { TableRows } from "./views/table.tsx";
 import { Runs, Workflows } from "./views/workflows.tsx";
@@ -21,10 +23,10 @@ type View = (props: { readonly parameters: Parameters }) => JSX.Element;
 /** The menu leads to the first view of each section. */
 const sections: Readonly<Record<string, Readonly<Record<string, View>>>> = {
   Nodes: { nodes: Nodes },
-  Keys: { keys: Keys, key: Key },
+  Keys: { keys: Keys, key: Key, version: Version },
   Machines: { machines: Machines, state: State, table: TableRows },
-  Queues: { queues: Queues, jobs: Jobs, job: Job },
-  Workflows: { workflows: Workflows, runs: Runs, run: Run },
+  Queues: { queues: Queues, jobs: Jobs, job: Job, "jobs-bulk": Bulk },
+  Workflows: { workflows: Workflows, runs: Runs, run: Run, "run-value": RunValue, "runs-bulk": Bulk },
   Schedules: { schedules: Schedules },
   Locks: { locks: Locks },
 };
@@ -67,23 +69,34 @@ function useArrival(): void {
   const isFirst = useRef(true);
   useLayoutEffect(() => {
     asked.value = undefined;
-    notice.value = "";
+    clearNotice();
+    scrollTo(0, 0);
     if (!isFirst.current) document.querySelector("h1")?.focus();
     isFirst.current = false;
   }, [address.value]);
 }
 
-/** The views report a server that does not answer, or refuses the token. */
+/** The views report a server that does not answer, or refuses the token. No action is offered before this has its answer. */
 function Session(): JSX.Element {
   const text = useSignal("");
   useEffect(() => {
     const left = new AbortController();
-    void read("session", {}, left.signal).then((answer) => {
-      if ("trouble" in answer) return;
+    let timer: number | undefined;
+    const readSession = async (): Promise<void> => {
+      const answer = await read("session", {}, left.signal);
+      if (left.signal.aborted) return;
+      if ("trouble" in answer) {
+        timer = setTimeout(() => void readSession(), 1000);
+        return;
+      }
       mayWrite.value = answer.data.mayWrite;
       text.value = `${answer.data.cluster}${answer.data.mayWrite ? "" : " · read-only"}`;
-    });
-    return () => left.abort();
+    };
+    void readSession();
+    return () => {
+      left.abort();
+      clearTimeout(timer);
+    };
   }, [token.value]);
   return <p class="session quiet">{text}</p>;
 }

@@ -4,6 +4,7 @@ import type { Outcome } from "@synod/cli/console-api";
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { actionsTaken } from "./live.tsx";
+import { clearNotice, notify, notifyOfFailure } from "./notice.ts";
 import type { Answer } from "./server.ts";
 
 export interface Question {
@@ -19,8 +20,11 @@ export interface Question {
 
 export const mayWrite = signal(false);
 export const asked = signal<Question | undefined>(undefined);
-/** What the last action in this view has done. */
-export const notice = signal("");
+
+export function ask(question: Question): void {
+  clearNotice();
+  asked.value = question;
+}
 
 export function Offer({
   label,
@@ -31,7 +35,7 @@ export function Offer({
 }): JSX.Element | null {
   if (!mayWrite.value) return null;
   return (
-    <button type="button" onClick={() => (asked.value = question)}>
+    <button type="button" onClick={() => ask(question)}>
       {label}
     </button>
   );
@@ -47,15 +51,19 @@ export function Confirmation({ question }: { readonly question: Question }): JSX
     if (isUnderWay.value) return;
     const fields = new FormData(form);
     isUnderWay.value = true;
+    refusal.value = "";
     const answer = await question.perform((name) => String(fields.get(name)));
     isUnderWay.value = false;
     actionsTaken.value += 1;
     if ("trouble" in answer) {
       // The dialog may have been closed meanwhile.
-      (dialog.current?.open ? refusal : notice).value = `${answer.trouble.title}: ${answer.trouble.detail}`;
+      const text = `${answer.trouble.title}: ${answer.trouble.detail}`;
+      if (dialog.current?.open) refusal.value = text;
+      else notifyOfFailure(text);
       return;
     }
-    notice.value = answer.data.isDone ? question.done : "Nothing was done, because its state had changed.";
+    if (answer.data.isDone) notify(question.done);
+    else notifyOfFailure("Nothing was done, because its state had changed.");
     dialog.current?.close();
     // The button that had the focus is about to disappear.
     document.querySelector("h1")?.focus({ preventScroll: true });
@@ -65,6 +73,7 @@ export function Confirmation({ question }: { readonly question: Question }): JSX
     <dialog ref={dialog} aria-labelledby="question" onClose={() => (asked.value = undefined)}>
       <form
         class="stack"
+        onInput={() => (refusal.value = "")}
         onSubmit={(event) => {
           event.preventDefault();
           void confirm(event.currentTarget);

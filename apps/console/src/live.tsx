@@ -2,8 +2,9 @@
 import { signal, useSignal } from "@preact/signals";
 import type { Views } from "@synod/cli/console-api";
 import type { ComponentChildren, JSX } from "preact";
-import { useEffect } from "preact/hooks";
+import { useEffect, useLayoutEffect } from "preact/hooks";
 import type { Parameters } from "./address.ts";
+import { returnToPlace } from "./place.ts";
 import { noAnswer, read, type Trouble } from "./server.ts";
 import { showTime } from "./words.ts";
 
@@ -48,6 +49,9 @@ export function Live<View extends keyof Views>({
       clearTimeout(timer);
     };
   }, [actionsTaken.value]);
+
+  const hasData = last.value !== undefined;
+  useLayoutEffect(() => void (hasData && returnToPlace()), [hasData]);
 
   return (
     <div class="live">

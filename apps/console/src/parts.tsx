@@ -1,4 +1,5 @@
 /** The parts that several views are made of. */
+import type { Line } from "@synod/cli/console-api";
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import { address, linkTo, partsOf } from "./address.ts";
@@ -75,15 +76,18 @@ export function Pages({ next }: { readonly next: string | undefined }): JSX.Elem
 interface FilterProps {
   readonly counts: Readonly<Record<string, number>>;
   readonly chosen: string;
+  /** The counts are left out where they are not those of the list. */
+  readonly isCounted?: boolean;
   readonly linkOf: (state: string) => string;
 }
 
-export function StateFilter({ counts, chosen, linkOf }: FilterProps): JSX.Element {
+export function StateFilter({ counts, chosen, isCounted = true, linkOf }: FilterProps): JSX.Element {
   return (
     <nav class="filter" aria-label="States">
       {Object.entries(counts).map(([state, count]) => (
         <a href={linkOf(state)} aria-current={state === chosen ? "page" : undefined}>
-          {state} <span class="quiet">{showCount(count)}</span>
+          {state}{" "}
+          {isCounted && <span class={count > 0 ? `number ${tones[state] ?? ""}` : "quiet"}>{showCount(count)}</span>}
         </a>
       ))}
     </nav>
@@ -92,6 +96,7 @@ export function StateFilter({ counts, chosen, linkOf }: FilterProps): JSX.Elemen
 
 const tones: Readonly<Record<string, string>> = {
   ...{ leader: "good", completed: "good", running: "busy", active: "busy", waiting: "busy" },
+  ...{ retrying: "warn", unserved: "warn" },
   ...{ paused: "warn", filling: "warn", warning: "warn", down: "bad", failed: "bad", dead: "bad", critical: "bad" },
 };
 
@@ -109,7 +114,7 @@ export function CountLink({
   readonly state: string;
   readonly link: string;
 }): JSX.Element {
-  if (count === 0) return <span class="quiet">0</span>;
+  if (count === 0) return <span class="count quiet">0</span>;
   return (
     <a class={`count ${tones[state] ?? ""}`} href={link} aria-label={`${count} ${state}`}>
       {showCount(count)}
@@ -151,17 +156,28 @@ export function Value({
 interface SearchProps {
   readonly label: string;
   readonly value?: string;
+  readonly verb?: string;
+  readonly isRequired?: boolean;
+  /** A regular expression for all of the text. */
+  readonly pattern?: string;
   readonly linkOf: (typed: string) => string;
 }
 
-export function Search({ label, value = "", linkOf }: SearchProps): JSX.Element {
+export function Search({
+  label,
+  value = "",
+  verb = "Find",
+  isRequired = false,
+  pattern,
+  linkOf,
+}: SearchProps): JSX.Element {
   return (
     <form
       class="search"
       role="search"
       onSubmit={(event) => {
         event.preventDefault();
-        location.hash = linkOf(String(new FormData(event.currentTarget).get("typed")));
+        location.hash = linkOf(String(new FormData(event.currentTarget).get("typed")).trim());
       }}
     >
       <input
@@ -169,10 +185,27 @@ export function Search({ label, value = "", linkOf }: SearchProps): JSX.Element 
         aria-label={label}
         placeholder={label}
         defaultValue={value}
+        required={isRequired}
+        pattern={pattern}
         autocomplete="off"
         spellcheck={false}
       />
-      <button>Find</button>
+      <button>{verb}</button>
     </form>
+  );
+}
+
+/** For lists in the order of their names. */
+export function NameSearch(): JSX.Element {
+  const { view } = partsOf(address.value);
+  return <Search label="Begin at this name" linkOf={(from) => linkTo(view, { from: from || undefined })} />;
+}
+
+/** The beginning of a value, with a link to all of it. */
+export function ValueLine({ line, link }: { readonly line: Line; readonly link: string }): JSX.Element {
+  return (
+    <>
+      <code>{line.text}</code> {line.isCut && <a href={link}>Show all</a>}
+    </>
   );
 }

@@ -1,5 +1,5 @@
 /** The requests to the server of the console. */
-import type { Actions, Outcome, Refusal, Views } from "@synod/cli/console-api";
+import type { Actions, AnswerTo, Refusal, Views } from "@synod/cli/console-api";
 import { addressOf, token, type Parameters } from "./address.ts";
 
 export interface Trouble {
@@ -17,8 +17,12 @@ export function read<View extends keyof Views>(
   return request(addressOf(view, parameters), { signal });
 }
 
-export function act<Action extends keyof Actions>(action: Action, input: Actions[Action]): Promise<Answer<Outcome>> {
-  return request(action, { method: "POST", body: JSON.stringify(input) });
+export function act<Action extends keyof Actions>(
+  action: Action,
+  input: Actions[Action],
+  signal: AbortSignal | null = null,
+): Promise<Answer<AnswerTo<Action>>> {
+  return request(action, { method: "POST", body: JSON.stringify(input), signal });
 }
 
 export const noAnswer = "The cluster does not answer";

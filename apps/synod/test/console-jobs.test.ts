@@ -1,6 +1,7 @@
 import { testCluster } from "@synod/client/testing";
 import { expect, test } from "vitest";
-import { jobsView, schedulesView } from "../src/console/jobs.ts";
+import { jobsView, jobView, schedulesView } from "../src/console/jobs.ts";
+import { pageByName } from "../src/console/lists.ts";
 import { Asked } from "../src/console/request.ts";
 
 test("a page of jobs begins where the last has ended, whatever has become of the jobs before", async () => {
@@ -20,6 +21,37 @@ test("a page of jobs begins where the last has ended, whatever has become of the
   }
   expect(rows.map(({ id }) => id)).toEqual(ids);
   await expect(page({ from: "50" })).rejects.toThrow("from: expected");
+});
+
+test("a queue opens at the jobs that need an operator", async () => {
+  await using cluster = testCluster();
+  const queue = cluster.queue("mails", { attempts: 2, backoffMs: 60_000 });
+  const opened = () => jobsView(cluster, new Asked([["queue", "mails"]], {}));
+  await queue.add(0, { id: "ada" });
+  expect((await opened()).state).toBe("waiting");
+  queue.work(() => Promise.reject(new Error("500")), { onError: () => {} });
+  await cluster.advance(1000);
+  expect(await opened()).toMatchObject({ state: "retrying", rows: [{ backoff: { error: "Error: 500" } }] });
+  await cluster.advance(200_000);
+  expect(await opened()).toMatchObject({ state: "dead", rows: [{ id: "ada" }] });
+});
+
+test("the answer for a job is in proportion to it, and has a limit", async () => {
+  await using cluster = testCluster();
+  const queue = cluster.queue("hooks");
+  const shown = async (data: unknown) =>
+    (await jobView(queue, new Asked([["id", (await queue.add(data)).id]], {}))).job?.data ?? "";
+  const nested = "[".repeat(490) + Array(5000).fill("null").join() + "]".repeat(490);
+  expect(await shown(JSON.parse(nested))).toBe(nested);
+  const ring: unknown[] = [];
+  for (let count = 0; count < 20_000; count++) ring.push(ring);
+  const text = await shown({ ["k".repeat(100_000)]: ring });
+  expect([text.length < 2_001_000, text.slice(-30)]).toEqual([true, expect.stringContaining("print all of it")]);
+});
+
+test("lists of names come in pages", () => {
+  const all = Array.from({ length: 120 }, (_, index) => ({ name: String(100 + index) }));
+  expect(pageByName(all, new Asked([["from", "15"]], {}))).toEqual({ rows: all.slice(50, 100), next: "200" });
 });
 
 test("schedules come in pages, from any name on", async () => {

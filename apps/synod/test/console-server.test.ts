@@ -9,7 +9,7 @@ import { serve } from "../src/console/server.ts";
 const echo = vi.fn(async (asked: Asked) => ({ id: asked.text("id"), from: asked.whole("from") }));
 const site = {
   files: new Map([["/", { type: "text/html", bytes: Buffer.from("the page") }]]),
-  views: { look: echo },
+  views: { look: echo, huge: async () => ({ text: "x".repeat(16 * 1024 ** 2) }) },
   actions: { change: echo, forbidden: () => Promise.reject(new NotPermitted({ may: "read" })) },
 };
 const served = await serve(site, 0);
@@ -75,6 +75,7 @@ test.each<[string, OutgoingHttpHeaders, string | undefined, number]>([
   ["POST /api/change", {}, '{"id":1}', 400],
   ["POST /api/change", { "content-length": 1024 ** 2 + 1 }, undefined, 413],
   ["POST /api/change", { "transfer-encoding": "chunked" }, '{"id":"a"}', 413],
+  ["GET /api/huge", {}, undefined, 422],
   ["POST /api/forbidden", {}, "{}", 403],
 ])("refuses %s with %j and %s", async (line, headers, body, status) => {
   const answer = await send(line, headers, body);

@@ -81,7 +81,16 @@ async function showsHistory({ client, synod, now }: Setting): Promise<void> {
   expect(await synod("restore-prefix", "h/", "--time", line.split("  ")[0] ?? "", "--yes")).toMatchObject({ code: 0 });
   expect(await contents(client, "h/")).toEqual(["h/a=one\n\x1b", "h/old=kept"]);
 
+  const long = "long".repeat(100);
+  await client.put("h/long", long);
+  const longAt = await now();
+  await client.put("h/long", "short");
+  expect((await synod("history", "h/long")).stdout).toContain("--revision N prints one whole");
+  expect((await synod("history", "h/long", "--revision", longAt)).stdout.trim()).toBe(long);
+  expect(await synod("history", "h/a", "--revision", longAt)).toMatchObject({ code: 1 });
+
   await client.compact(first + 2);
+  expect(await history("--revision", String(first + 1))).toEqual({ value: { base64: "/w==" } });
   expect(await history()).toMatchObject({ begin: { revision: first + 2 }, before: { revision: first + 1 } });
   expect((await synod("history", "h/old")).stdout).toMatch(/\nbefore the history .* put kept\nthe key has not changed/);
   expect((await synod("history", "h/none")).stdout).toContain("the key has not existed since then");

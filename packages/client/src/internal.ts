@@ -31,5 +31,5 @@ export { isWhole, readWhole } from "./key-value/whole-reply.ts";
 export { describeLease, listLeases } from "./key-value/lease-reads.ts";
 export { sectionOf, type SectionClient } from "./remote/sections.ts";
 export { Inspector } from "./inspection/inspector.ts";
-export { fromReadableJson, toReadableJson, type ReadableJson } from "./inspection/readable-json.ts";
+export { fromReadableJson, indentedJson, toReadableJson, type ReadableJson } from "./inspection/readable-json.ts";
 export { NameNotFound } from "./inspection/name-not-found.ts";

@@ -1,7 +1,7 @@
-import type { StateKey } from "@synod/executor/internal";
+import type { StateRequest } from "@synod/executor/internal";
 import { defineMachine, table } from "@synod/machines";
 import { describe, expect, test } from "vitest";
-import { fromReadableJson, toReadableJson } from "../src/inspection/readable-json.ts";
+import { fromReadableJson, indentedJson, toReadableJson } from "../src/inspection/readable-json.ts";
 import { testCluster } from "../src/testing/index.ts";
 
 const box = defineMachine(import.meta, {
@@ -20,7 +20,7 @@ const box = defineMachine(import.meta, {
 async function holding(value: unknown) {
   const cluster = testCluster({ machines: [box] });
   await cluster.inspect().call("box", "set", value);
-  const read = (path: readonly StateKey[], from = 0, limit = 100) =>
+  const read = (path: NonNullable<StateRequest["path"]>, from = 0, limit = 100) =>
     cluster.inspect().state("box", { path: ["value", ...path], from, limit });
   return { cluster, read, [Symbol.asyncDispose]: () => cluster.close() };
 }
@@ -113,15 +113,27 @@ describe("a state", () => {
   });
 
   test("has a key for each entry that leads to it", async () => {
-    const keys = ["1", 1, -2.5, "#0", "", "x".repeat(1000), { a: 1 }, 5n, null, NaN];
+    const keys = ["1", 1, -2.5, "#0", "", "x".repeat(1000), { a: 1 }, 5n, null, NaN, "#7"];
     await using held = await holding(new Map(keys.map((key, index) => [key, index])));
     const { entries = [] } = (await held.read([])) ?? {};
     const pages = await Promise.all(entries.map(({ key }) => held.read([key])));
     expect(pages.map((page) => page?.value)).toEqual(numbers(keys.length));
     expect(entries[6]?.mapKey?.value).toEqual({ a: 1 });
     expect((await held.read(["-2.5"]))?.value).toBe(2);
-    for (const path of [["missing"], ["#99"], [1, "length"], ["__proto__"]])
+    for (const path of [["missing"], ["#99"], ["#1"], ["##6"], [1, "length"], ["__proto__"]])
       expect(await held.read(path)).toBeUndefined();
+  });
+
+  test("is searched by value, never by position", async () => {
+    const set = new Set([1, "0", 7n, new Date(5), { a: [Uint8Array.of(1)] }]);
+    await using held = await holding({ set, map: new Map([[{ a: 1 }, "one"]]), array: ["x"] });
+    const find = (name: string, ...anyOf: unknown[]) => held.read([name, { anyOf }]);
+    for (const member of [1, "0", 7n, new Date(5)]) expect((await find("set", 0, member))?.value).toEqual(member);
+    expect(await find("set", { a: [Uint8Array.of(1)] })).toMatchObject({ kind: "object" });
+    expect(await find("set", 2, "1", new Date(6), { a: [Uint8Array.of(2)] }, {})).toBeUndefined();
+    expect((await find("map", { a: 1 }))?.value).toBe("one");
+    expect(await find("map", "#0", 0)).toBeUndefined();
+    expect((await find("array", "length", 0))?.value).toBe("x");
   });
 
   test("has only a summary of what is large or contains itself, and long strings in parts", async () => {
@@ -203,6 +215,21 @@ describe("the JSON form", () => {
     expect(JSON.stringify(toReadableJson(doubled))).toContain("$ref");
     const deep = numbers(50_000).reduce<unknown>((inner) => [inner], 0);
     expect(JSON.stringify(toReadableJson(deep))).toContain("$tooDeep");
+  });
+
+  test("is indented unless that would be most of it", () => {
+    expect(indentedJson({ a: [1] }, 2)).toBe(JSON.stringify({ a: [1] }, undefined, 2));
+    const deep = toReadableJson(numbers(490).reduce<unknown>((inner) => [inner], numbers(5000)));
+    expect(indentedJson(deep, 2)).toBe(JSON.stringify(deep));
+  });
+
+  test("ends soon after the length that is wanted, and is right until there", () => {
+    const ring: unknown[] = [];
+    for (let count = 0; count < 1000; count++) ring.push(ring);
+    const data = { ["k".repeat(1000)]: ring, more: new Map([[1, new Set(numbers(1000))]]) };
+    const text = JSON.stringify(toReadableJson(data, 5000));
+    expect(text.length).toBeLessThan(7000);
+    expect(text.slice(0, 5000)).toBe(JSON.stringify(toReadableJson(data)).slice(0, 5000));
   });
 
   test.each([

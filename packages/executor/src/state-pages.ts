@@ -9,6 +9,11 @@ export type ValueKind =
 /** A property, an index, a key of a map, or `#3` for the entry at a position of a map. A number may be given as a string. */
 export type StateKey = string | number;
 
+/** Finds a key, or a member of a set, by value and never by position: the first of these that exists. */
+export interface StateSearch {
+  readonly anyOf: readonly unknown[];
+}
+
 export interface ValueSummary {
   readonly kind: ValueKind;
   /** The number of its entries, characters or bytes. An object with very many properties has it only in its own page. */
@@ -33,7 +38,7 @@ export interface StatePage extends ValueSummary {
 
 export interface StateRequest {
   /** The keys that lead from the state to a value; none by default. */
-  readonly path?: readonly StateKey[] | undefined;
+  readonly path?: readonly (StateKey | StateSearch)[] | undefined;
   /** The position of the first entry; 0 by default. */
   readonly from?: number | undefined;
   /** The most entries in the page; 100 by default, and at most 1000. */
@@ -78,11 +83,11 @@ export class StatePages {
   read(state: object, { path = [], from = 0, limit = defaultLimit }: StateRequest): StatePage | undefined {
     requireWhole("from", from, 0, Number.MAX_SAFE_INTEGER);
     requireWhole("limit", limit, 1, maxLimit);
-    if (!Array.isArray(path) || !path.every((key) => typeof key === "string" || typeof key === "number"))
-      throw new TypeError("path: expected an array of strings and numbers");
+    if (!Array.isArray(path) || !path.every(isStep))
+      throw new TypeError("path: expected an array of strings, numbers and { anyOf: [values] }");
     let value: unknown = state;
     for (const key of path) {
-      const pair = pairAt(value, key);
+      const pair = typeof key === "object" ? search(value, key) : pairAt(value, key);
       if (pair === undefined) return undefined;
       [, value] = pair;
     }
@@ -118,9 +123,8 @@ export class StatePages {
   #entry([key, value]: Pair, position: number, container: object): StateEntry {
     const summary = this.#summary(value);
     if (container instanceof Set) return { key: position, ...summary };
-    const isShort = typeof key === "string" && key.length <= smallWeight;
-    if (isShort || (typeof key === "number" && Number.isFinite(key))) return { key, ...summary };
-    return { key: `#${position}`, mapKey: this.#summary(key), ...summary };
+    if (isPlainKey(key)) return { key, ...summary };
+    return { key: standInFor(container, position), mapKey: this.#summary(key), ...summary };
   }
 
   #summary(value: unknown): ValueSummary {
@@ -164,17 +168,66 @@ function sizeOf(value: unknown): number | undefined {
   return typeof value === "string" || Array.isArray(value) || value instanceof Uint8Array ? value.length : undefined;
 }
 
+function isStep(step: unknown): boolean {
+  return typeof step === "string" || typeof step === "number" || Array.isArray(Object(step).anyOf);
+}
+
+function isPlainKey(key: unknown): key is StateKey {
+  return typeof key === "string" ? key.length <= smallWeight : Number.isFinite(key);
+}
+
+/** `#3`, with further marks if that is a real key. */
+function standInFor(container: object, position: number): string {
+  let standIn = `#${position}`;
+  while (pairOf(container, standIn) !== undefined) standIn = `#${standIn}`;
+  return standIn;
+}
+
+function hasEntries(value: unknown): value is object {
+  return isObject(value) && !(value instanceof Uint8Array);
+}
+
 function pairAt(container: unknown, key: StateKey): Pair | undefined {
-  if (!isObject(container) || container instanceof Uint8Array) return undefined;
-  const text = String(key);
-  const number = /^#?\d+$/.test(String(key)) ? Number(String(key).replace("#", "")) : undefined;
-  const atPosition = (): Pair | undefined => {
-    const current = number === undefined ? undefined : bookmarkAt(container, number).current;
-    return current === undefined || current.done === true ? undefined : pairOf(container, current.value);
-  };
-  if (Array.isArray(container) || container instanceof Set) return atPosition();
-  if (text.startsWith("#")) return pairOf(container, key) ?? atPosition();
-  return pairOf(container, key) ?? (String(Number(key)) === key ? pairOf(container, Number(key)) : undefined);
+  if (!hasEntries(container)) return undefined;
+  if (Array.isArray(container) || container instanceof Set)
+    return /^\d+$/.test(String(key)) ? pairAtPosition(container, Number(key)) : undefined;
+  const own = pairOf(container, key) ?? (String(Number(key)) === key ? pairOf(container, Number(key)) : undefined);
+  const [, digits] = /^#+(\d+)$/.exec(String(key)) ?? [];
+  if (own !== undefined || digits === undefined || standInFor(container, Number(digits)) !== key) return own;
+  // An entry with a plain key has no stand-in, so a missing key such as #1001 does not lead to it.
+  const pair = pairAtPosition(container, Number(digits));
+  return pair === undefined || isPlainKey(pair[0]) ? undefined : pair;
+}
+
+function pairAtPosition(container: object, position: number): Pair | undefined {
+  const { current } = bookmarkAt(container, position);
+  return current.done === true ? undefined : pairOf(container, current.value);
+}
+
+function search(container: unknown, { anyOf }: StateSearch): Pair | undefined {
+  if (!hasEntries(container)) return undefined;
+  return anyOf
+    .values()
+    .map((wanted) => pairWith(container, wanted))
+    .find((pair) => pair !== undefined);
+}
+
+function pairWith(container: object, wanted: unknown): Pair | undefined {
+  if (Array.isArray(container)) return typeof wanted === "number" ? pairOf(container, wanted) : undefined;
+  if (!(container instanceof Map || container instanceof Set))
+    return typeof wanted === "string" ? pairOf(container, wanted) : undefined;
+  if (!isObject(wanted)) return pairOf(container, wanted);
+  const key: unknown = container.keys().find((each) => isEqual(wanted, each));
+  return key === undefined ? undefined : pairOf(container, key);
+}
+
+function isEqual(wanted: unknown, held: unknown): boolean {
+  if (!isObject(wanted) || !isObject(held)) return Object.is(wanted, held);
+  if (valueKindOf(wanted) !== valueKindOf(held) || sizeOf(wanted) !== sizeOf(held)) return false;
+  if (wanted instanceof Uint8Array) return wanted.every((byte, at) => byte === Reflect.get(held, at));
+  const items = itemsOf(wanted, kindOf(wanted));
+  const others = itemsOf(held, kindOf(held));
+  return items.length === others.length && items.every((item, at) => isEqual(item, others[at]));
 }
 
 /** The keys of a set are its members. */

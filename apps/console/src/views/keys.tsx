@@ -38,11 +38,36 @@ export function Keys({ parameters }: { readonly parameters: Parameters }): JSX.E
   );
 }
 
-export function Key({ parameters }: { readonly parameters: Parameters }): JSX.Element {
-  const { key, base64 } = parameters;
+function titleOf({ key, base64 }: Parameters): string {
+  return key ?? `${base64} (base64)`;
+}
+
+export function Version({ parameters }: { readonly parameters: Parameters }): JSX.Element {
+  const { revision, ...name } = parameters;
+  const trail = [
+    ["Keys", linkTo("keys")],
+    [titleOf(name), linkTo("key", name)],
+  ] as const;
   return (
     <>
-      <Heading title={key ?? `${base64} (base64)`} trail={[["Keys", linkTo("keys")]]} />
+      <Heading title={`Revision ${showCount(Number(revision))}`} trail={trail} />
+      <Live view="version" parameters={parameters} pauseMs={10_000}>
+        {({ value }) =>
+          value === undefined ? (
+            <p class="card empty">The store's history has no put of this key at this revision.</p>
+          ) : (
+            <Value title="Value" text={value} />
+          )
+        }
+      </Live>
+    </>
+  );
+}
+
+export function Key({ parameters }: { readonly parameters: Parameters }): JSX.Element {
+  return (
+    <>
+      <Heading title={titleOf(parameters)} trail={[["Keys", linkTo("keys")]]} />
       <Live view="key" parameters={parameters} pauseMs={2000}>
         {({ value, changes, omitted, begin }) => (
           <>
@@ -54,7 +79,14 @@ export function Key({ parameters }: { readonly parameters: Parameters }): JSX.El
                 rows={changes}
                 keyOf={({ revision }) => revision}
                 columns={{
-                  Revision: ({ revision }) => showCount(revision),
+                  Revision: ({ revision, value: put }) =>
+                    put === undefined ? (
+                      showCount(revision)
+                    ) : (
+                      <a href={linkTo("version", { ...parameters, revision: String(revision) })}>
+                        {showCount(revision)}
+                      </a>
+                    ),
                   Time: ({ at }) => (at === undefined ? <span class="quiet">not recorded</span> : showTime(at)),
                   Value: (change) => (change.value === undefined ? <em>deleted</em> : <code>{change.value}</code>),
                 }}

@@ -1,4 +1,4 @@
-import type { Views } from "@synod/cli/console-api";
+import type { StateRow, StateStep, Views } from "@synod/cli/console-api";
 import type { JSX } from "preact";
 import { linkTo, type Parameters } from "../address.ts";
 import { Live } from "../live.tsx";
@@ -6,7 +6,10 @@ import { Heading, Pages, Search, Table, Value } from "../parts.tsx";
 import { showBytes, showCount } from "../words.ts";
 import { Tables } from "./table.tsx";
 
-type Path = readonly (string | number)[];
+type Path = readonly StateStep[];
+
+/** What Find looks for in each kind of value. */
+const searched: Readonly<Record<string, string>> = { object: "Key", map: "Key", set: "Member", array: "Index" };
 
 export function Machines(): JSX.Element {
   return (
@@ -50,27 +53,34 @@ export function State({ parameters }: { readonly parameters: Parameters }): JSX.
   const { machine = "" } = parameters;
   const path = pathOf(parameters["path"]);
   const linkOf = (keys: Path): string => linkTo("state", { machine, path: JSON.stringify(keys) });
-  const levels = [machine, ...path].map((key, depth) => [String(key), linkOf(path.slice(0, depth))] as const);
+  const levels = [machine, ...path].map((key, depth) => [nameOf(key), linkOf(path.slice(0, depth))] as const);
   return (
     <>
       <Heading
-        title={String(path.at(-1) ?? machine)}
+        title={nameOf(path.at(-1) ?? machine)}
         trail={[["Machines", linkTo("machines")], ...levels.slice(0, -1)]}
-      >
-        <Search label="Key or index" linkOf={(key) => linkOf([...path, key])} />
-      </Heading>
+      />
       <Live view="state" parameters={parameters}>
-        {({ summary, value, rows, next }) => (
+        {({ kind = "", summary, value, rows, next }) => (
           <>
-            <p class="quiet">{summary ?? "There is no value at this path."}</p>
+            <div class="summary">
+              <p class="quiet">{summary ?? "There is no value at this path."}</p>
+              {searched[kind] && (
+                <Search label={searched[kind]} isRequired linkOf={(find) => linkOf([...path, { find }])} />
+              )}
+            </div>
             <Value title="Value" text={value} />
             {summary !== undefined && value === undefined && (
-              <Table
+              <Table<StateRow>
                 rows={rows}
-                keyOf={({ key }) => JSON.stringify(key)}
+                keyOf={({ step, label }) => JSON.stringify([step, label])}
                 columns={{
-                  Key: ({ key, label }) => <a href={linkOf([...path, key])}>{label}</a>,
-                  Value: (row) => <code>{row.value}</code>,
+                  ...(kind === "set"
+                    ? { Member: (row) => <a href={linkOf([...path, row.step])}>{row.value}</a> }
+                    : {
+                        Key: ({ step, label }) => <a href={linkOf([...path, step])}>{label}</a>,
+                        Value: (row) => <code>{row.value}</code>,
+                      }),
                 }}
                 empty="There are no entries here."
               />
@@ -81,6 +91,10 @@ export function State({ parameters }: { readonly parameters: Parameters }): JSX.
       </Live>
     </>
   );
+}
+
+function nameOf(step: StateStep): string {
+  return String(typeof step === "object" ? step?.find : step);
 }
 
 function pathOf(json = "[]"): Path {

@@ -2,12 +2,14 @@
 import type { RunDetails, RunName } from "@synod/cli/console-api";
 import type { JSX } from "preact";
 import { linkTo, type Parameters } from "../address.ts";
-import { Offer, type Question } from "../confirmation.tsx";
+import { Offer } from "../confirmation.tsx";
 import { Live } from "../live.tsx";
-import { Badge, Facts, Heading, Value } from "../parts.tsx";
-import { act } from "../server.ts";
-import { counted, showDuration, showTime } from "../words.ts";
+import { Badge, Facts, Heading, Pages, Table, Value, ValueLine } from "../parts.tsx";
+import { counted, showCount, showDuration, showLimit, showTime } from "../words.ts";
+import { cancelling, forcing, removing, retrying, shownRun, signalling, TryNow } from "./run-questions.tsx";
+import { TagLinks } from "./tags.tsx";
 import { Timeline } from "./timeline.tsx";
+import { standingOfRun, Unserved } from "./workflows.tsx";
 
 export function Run({ parameters }: { readonly parameters: Parameters }): JSX.Element {
   const { workflow = "", id = "" } = parameters;
@@ -35,28 +37,59 @@ export function Run({ parameters }: { readonly parameters: Parameters }): JSX.El
   );
 }
 
-function Details({ name, run }: { readonly name: RunName; readonly run: RunDetails }): JSX.Element {
-  const { state, startedAt, endedAt, error, earlier, later } = run;
-  const awaited = [...new Set(run.waitsFor.flatMap((step) => (step.kind === "signal" ? step.name : [])))];
-  const duration = showDuration((endedAt ?? Date.now()) - startedAt);
+export function RunValue({ parameters }: { readonly parameters: Parameters }): JSX.Element {
+  const { workflow = "", id = "", name = "", step } = parameters;
+  const trail = [
+    ["Workflows", linkTo("workflows")],
+    [workflow, linkTo("runs", { workflow })],
+    [id, linkTo("run", { workflow, id })],
+  ] as const;
+  return (
+    <>
+      <Heading title={name} trail={trail} />
+      <Live view="run-value" parameters={parameters} pauseMs={10_000}>
+        {({ value }) =>
+          value === undefined ? (
+            <p class="card empty">The run no longer has this value in that place.</p>
+          ) : (
+            <Value title={step === undefined ? "Value" : "Result"} text={value} />
+          )
+        }
+      </Live>
+    </>
+  );
+}
+
+interface RunProps {
+  readonly name: RunName;
+  readonly run: RunDetails;
+}
+
+function Details({ name, run }: RunProps): JSX.Element {
+  const { state, startedAt, endedAt, error, earlier, later, limit, parent, tags, continuations, retryRefusal } = run;
   return (
     <>
       <div class="summary">
-        <Facts facts={{ State: <Badge state={state} />, Started: showTime(startedAt), Duration: duration }} />
-        <div class="buttons">
-          {(state === "failed" || state === "paused") && <Offer label="Retry…" question={retrying(name, run)} />}
-          {endedAt === undefined && awaited.length > 0 && (
-            <Offer label="Send a signal…" question={signalling(name, awaited)} />
-          )}
-          {endedAt === undefined && <Offer label="Cancel…" question={cancelling(name)} />}
-          {endedAt === undefined && <Offer label="Cancel by force…" question={forcing(name)} />}
-          {endedAt !== undefined && <Offer label="Remove…" question={removing(name)} />}
-        </div>
+        <Facts
+          facts={{
+            State: <Badge state={standingOfRun(run)} />,
+            "Waits for": limit && showLimit(limit),
+            Started: showTime(startedAt),
+            Duration: showDuration((endedAt ?? Date.now()) - startedAt),
+            Continued: continuations === 0 ? undefined : counted(continuations, "time"),
+            Parent: parent && <a href={linkTo("run", { ...parent })}>{parent.id}</a>,
+            Tags:
+              Object.keys(tags).length === 0 ? undefined : <TagLinks tags={tags} list={{ workflow: name.workflow }} />,
+          }}
+        />
+        <Offers name={name} run={run} />
       </div>
+      {run.isUnserved && <Unserved />}
       {error !== undefined && <p class={`callout ${state === "paused" ? "warn" : "bad"}`}>{error}</p>}
+      {retryRefusal !== undefined && <p class="callout sentence">{retryRefusal}.</p>}
       <section>
         <h2>Steps</h2>
-        <Timeline run={run} />
+        <Timeline name={name} run={run} />
         <nav class="pages" aria-label="Pages">
           {earlier > 0 && (
             <a href={linkTo("run", { ...name, before: String(earlier) })}>{counted(earlier, "earlier step")}</a>
@@ -64,83 +97,71 @@ function Details({ name, run }: { readonly name: RunName; readonly run: RunDetai
           {later > 0 && <a href={linkTo("run", { ...name })}>The latest steps</a>}
         </nav>
       </section>
+      {run.inbox.count > 0 && <Inbox name={name} run={run} />}
+      {run.children.count > 0 && <Children run={run} />}
       <Value title="Input" text={run.input} />
       <Value title="Result" text={run.result} />
     </>
   );
 }
 
-function retrying(name: RunName, { state }: RunDetails): Question {
-  return {
-    verb: "Retry the run",
-    title: `Retry the run ${name.id}?`,
-    consequence:
-      state === "paused"
-        ? "It is replayed now. It pauses again unless the cause of its error is gone."
-        : "Its failed steps and children get all their attempts again. Steps that have succeeded do not run again.",
-    perform: () => act("retry-run", name),
-    done: "The run is being retried.",
-  };
+function Offers({ name: { workflow }, run }: RunProps): JSX.Element {
+  const { state, endedAt, backoff, awaited, retryRefusal } = run;
+  const name = shownRun(workflow, run);
+  const mayRetry = state === "paused" || (state === "failed" && retryRefusal === undefined);
+  return (
+    <div class="buttons">
+      {mayRetry && <Offer label="Retry…" question={retrying(name, run)} />}
+      {backoff !== undefined && <TryNow name={name} />}
+      {awaited.length > 0 && <Offer label="Send a signal…" question={signalling(name, awaited)} />}
+      {endedAt === undefined && <Offer label="Cancel…" question={cancelling(name)} />}
+      {endedAt === undefined && <Offer label="Cancel by force…" question={forcing(name)} />}
+      {endedAt !== undefined && <Offer label="Remove…" question={removing(name)} />}
+    </div>
+  );
 }
 
-/** A signal with another name would be kept, and surprise a later wait. */
-function signalling(name: RunName, awaited: readonly string[]): Question {
-  return {
-    verb: "Send the signal",
-    title: `Send a signal to the run ${name.id}?`,
-    consequence: "The run continues with this value. That cannot be taken back.",
-    fields: (
-      <>
-        <label>
-          Name
-          <select name="name">
-            {awaited.map((each) => (
-              <option value={each}>{each}</option>
-            ))}
-          </select>
-        </label>
-        <label>
-          Value, as JSON
-          <input name="value" required defaultValue="true" autocomplete="off" spellcheck={false} />
-        </label>
-      </>
-    ),
-    perform: (field) => act("signal-run", { ...name, name: field("name"), value: field("value") }),
-    done: "The signal was sent.",
-  };
+function Inbox({ name: runName, run: { inbox } }: RunProps): JSX.Element {
+  return (
+    <section>
+      <h2>Signals that it has not taken</h2>
+      <Table
+        rows={inbox.first.map((signal, at) => ({ ...signal, at }))}
+        keyOf={({ at }) => at}
+        columns={{
+          Signal: ({ name }) => name,
+          Value: ({ name, value, at }) => (
+            <ValueLine
+              line={value}
+              link={linkTo("run-value", { ...runName, name, signal: String(at), begins: value.text })}
+            />
+          ),
+        }}
+        empty=""
+      />
+      {inbox.count > inbox.first.length && (
+        <p class="quiet">and {showCount(inbox.count - inbox.first.length)} later ones</p>
+      )}
+    </section>
+  );
 }
 
-function cancelling(name: RunName): Question {
-  return {
-    verb: "Cancel the run",
-    title: `Cancel the run ${name.id}?`,
-    consequence: "It ends for good when an instance has run its catch and finally, and so do its children.",
-    isDestructive: true,
-    perform: () => act("cancel-run", name),
-    done: "The run is being cancelled.",
-  };
-}
-
-function forcing(name: RunName): Question {
-  return {
-    verb: "Cancel without clean-up",
-    title: `Cancel the run ${name.id} by force?`,
-    consequence:
-      "It ends at once and for good, and so do its children. No catch or finally runs, so nothing is undone.",
-    isDestructive: true,
-    perform: () => act("force-cancel-run", name),
-    done: "The run was cancelled.",
-  };
-}
-
-function removing(name: RunName): Question {
-  return {
-    verb: "Remove the run",
-    title: `Remove the run ${name.id}?`,
-    consequence:
-      "It is deleted for good, with its steps and signals. Nothing is undone, and its id can start a new run.",
-    isDestructive: true,
-    perform: () => act("remove-run", name),
-    done: "The run was removed.",
-  };
+function Children({ run: { children } }: Pick<RunProps, "run">): JSX.Element {
+  return (
+    <section>
+      <h2>
+        Children <span class="quiet">{showCount(children.count)}</span>
+      </h2>
+      <Table
+        rows={children.rows}
+        keyOf={({ workflow, id }) => JSON.stringify([workflow, id])}
+        columns={{
+          Run: (child) => <a href={linkTo("run", { ...child })}>{child.id}</a>,
+          Workflow: ({ workflow }) => workflow,
+        }}
+        empty="There are no children here."
+      />
+      <Pages next={children.next} />
+    </section>
+  );
 }

@@ -2,14 +2,14 @@ import type { ScheduleSummary } from "@synod/jobs/internal";
 import type { JSX } from "preact";
 import { linkTo, type Parameters } from "../address.ts";
 import { Live } from "../live.tsx";
-import { Heading, Pages, Search, Table } from "../parts.tsx";
-import { showDue, showDuration, showTime } from "../words.ts";
+import { Heading, NameSearch, Pages, Table } from "../parts.tsx";
+import { showDue, showExactDuration, showTime } from "../words.ts";
 
 export function Schedules({ parameters }: { readonly parameters: Parameters }): JSX.Element {
   return (
     <>
       <Heading title="Schedules">
-        <Search label="Begin at this name" linkOf={(from) => linkTo("schedules", { from: from || undefined })} />
+        <NameSearch />
       </Heading>
       <Live view="schedules" parameters={parameters}>
         {({ rows, next }) => (
@@ -39,5 +39,5 @@ function showNext({ stage, at }: ScheduleSummary): string {
 }
 
 function showRule({ cron, timeZone, everyMs }: { cron?: string; timeZone?: string; everyMs?: number }): string {
-  return everyMs === undefined ? `${cron} (${timeZone})` : `every ${showDuration(everyMs)}`;
+  return everyMs === undefined ? `${cron} (${timeZone})` : `every ${showExactDuration(everyMs)}`;
 }

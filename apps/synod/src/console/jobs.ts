@@ -1,26 +1,32 @@
 /** The views of the jobs of a queue, and of the schedules. */
-import type { JobRow, Views } from "@synod/cli/console-api";
+import type { JobGroup, JobRow, Views } from "@synod/cli/console-api";
 import type { Inspector } from "@synod/client";
 import { queues } from "@synod/jobs/internal";
-import { type JobState, type Queue, infoOf, jobPages } from "@synod/jobs/internal/worker";
+import { type Queue, infoOf, jobPages } from "@synod/jobs/internal/worker";
 import { BadRequest, pageRows, type Asked } from "./request.ts";
 import type { Source } from "./source.ts";
 import { showLine, showWhole } from "./values.ts";
 
+const byUrgency: readonly JobGroup[] = ["dead", "retrying", "waiting", "active", "delayed"];
+
 /** A page begins at the stage and position of a job, so it reads none of those before it. */
 export async function jobsView(cluster: Source["cluster"], asked: Asked): Promise<Views["jobs"]> {
+  const queue = asked.text("queue");
+  const summary = (await cluster.inspect().queues(asked.options)).find(({ name }) => name === queue);
+  const { waiting = 0, delayed = 0, retrying = 0, active = 0, dead = 0 } = summary ?? {};
+  const counts = { waiting, delayed, retrying, active, dead };
   // `jobPages` refuses other states.
-  const range = { queue: asked.text("queue"), state: asked.text("state") as JobState, from: startOf(asked) };
-  const counts = await cluster.queue(range.queue).counts(asked.options);
+  const given = asked.optional("state") as JobGroup | undefined;
+  const state = given ?? byUrgency.find((each) => counts[each] > 0) ?? "waiting";
   const rows: JobRow[] = [];
-  for await (const jobs of jobPages(cluster.clientOf(queues), range, asked.options)) {
+  for await (const jobs of jobPages(cluster.clientOf(queues), { queue, state, from: startOf(asked) }, asked.options)) {
     for (const job of jobs) {
-      if (rows.length === pageRows) return { rows, counts, next: `${job.stage}.${job.position.join(".")}` };
+      if (rows.length === pageRows) return { rows, state, counts, next: `${job.stage}.${job.position.join(".")}` };
       const info = infoOf(job);
       rows.push({ ...info, data: showLine(info.data) });
     }
   }
-  return { rows, counts };
+  return { rows, state, counts };
 }
 
 function startOf(asked: Asked): { readonly stage: string; readonly position: readonly [number, number] } | undefined {

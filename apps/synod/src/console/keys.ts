@@ -3,11 +3,12 @@ import type { Views } from "@synod/cli/console-api";
 import type { KeyValueClient } from "@synod/client";
 import { exactText, visibleBytes } from "@synod/client/internal/prompt";
 import type { KeyChange } from "@synod/store/internal";
-import { readHistory, timeOf } from "../history/key-history.ts";
+import { readHistory, readVersion, timeOf } from "../history/key-history.ts";
 import { marksOf } from "../history/past.ts";
 import { readKey, shortValue } from "../history/typed-key.ts";
 import { pageRows, type Asked } from "./request.ts";
 import type { Source } from "./source.ts";
+import { limited } from "./values.ts";
 
 const base64Of = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
 
@@ -31,8 +32,7 @@ export async function keysView(client: KeyValueClient, asked: Asked): Promise<Vi
 }
 
 export async function keyView({ cluster }: Source, client: KeyValueClient, asked: Asked): Promise<Views["key"]> {
-  const base64 = asked.optional("base64");
-  const key = readKey(base64 ?? asked.text("key"), base64 !== undefined);
+  const key = keyOf(asked);
   const value = await client.getBytes(key, asked.options);
   const [{ begin, before, omitted, changes }, marks] = await Promise.all([
     readHistory(client, key, pageRows),
@@ -44,5 +44,15 @@ export async function keyView({ cluster }: Source, client: KeyValueClient, asked
     at: typeof marks === "string" ? undefined : timeOf(marks, record.modRevision),
     value: kind === "delete" ? undefined : shortValue(record.value),
   }));
-  return { value: value && visibleBytes(value), changes: rows.reverse(), omitted, begin };
+  return { value: value && limited(visibleBytes(value)), changes: rows.reverse(), omitted, begin };
+}
+
+export async function versionView(client: KeyValueClient, asked: Asked): Promise<Views["version"]> {
+  const value = await readVersion(client, keyOf(asked), asked.requiredWhole("revision"));
+  return { value: value && limited(visibleBytes(value)) };
+}
+
+function keyOf(asked: Asked): Uint8Array {
+  const base64 = asked.optional("base64");
+  return readKey(base64 ?? asked.text("key"), base64 !== undefined);
 }

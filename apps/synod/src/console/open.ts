@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { errorMessage } from "@synod/storage/internal";
 import { readBuiltPage, type PageFile } from "../built-page.ts";
 import { actionsOf } from "./actions.ts";
+import { Selections } from "./selections.ts";
 import { serve, type Served } from "./server.ts";
 import type { Source } from "./source.ts";
 import { viewsOf } from "./views.ts";
@@ -12,7 +13,9 @@ const built = fileURLToPath(new URL("../../../console/dist/page/", import.meta.u
 
 /** Its clients close with the cluster. Rejects if the page is not built, or the port is in use. */
 export async function openConsole(source: Source, port: number): Promise<Served> {
-  return serve({ files: readPage(), views: viewsOf(source), actions: actionsOf(source.cluster) }, port);
+  const selections = new Selections(source.cluster);
+  const views = viewsOf(source, selections);
+  return serve({ files: readPage(), views, actions: actionsOf(source.cluster, selections) }, port);
 }
 
 function readPage(): ReadonlyMap<string, PageFile> {

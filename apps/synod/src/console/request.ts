@@ -34,9 +34,13 @@ export class Asked {
   }
 
   whole(name: string): number | undefined {
-    const text = this.optional(name);
-    if (text !== undefined && !/^\d{1,15}$/.test(text)) throw new BadRequest(`${name}: expected a whole number`);
-    return text === undefined ? undefined : Number(text);
+    return this.#fields.has(name) ? this.requiredWhole(name) : undefined;
+  }
+
+  requiredWhole(name: string): number {
+    const text = this.text(name);
+    if (!/^\d{1,15}$/.test(text)) throw new BadRequest(`${name}: expected a whole number`);
+    return Number(text);
   }
 
   json(name: string): unknown {

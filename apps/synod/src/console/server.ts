@@ -31,6 +31,8 @@ export interface Served {
 const maxBodyBytes = 1024 ** 2;
 /** An address may have a key in it, for which Node's default of 16 KiB is too little. */
 const maxHeaderBytes = 1024 ** 2;
+/** Pages and cut values keep answers far below this. */
+const maxAnswerBytes = 16 * 1024 ** 2;
 const maxConnections = 256;
 
 const safetyHeaders = {
@@ -77,7 +79,9 @@ async function answer(site: Site, token: string, request: IncomingMessage, signa
   const [, handler] = Object.entries(handlers).find(([name]) => path === `/api/${name}`) ?? [];
   if (handler === undefined) throw new BadRequest("there is no such view or action", 404);
   const fields = request.method === "GET" ? new URLSearchParams(query.join("?")) : await readFields(request);
-  return jsonOf(await handler(new Asked(fields, { signal })));
+  const json = jsonOf(await handler(new Asked(fields, { signal })));
+  if (json.bytes.length <= maxAnswerBytes) return json;
+  throw new RangeError(`the answer has more than ${maxAnswerBytes} bytes; read it with the commands of synod`);
 }
 
 /** The port may differ from the server's, as behind a tunnel of SSH. */

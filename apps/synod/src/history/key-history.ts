@@ -41,6 +41,23 @@ async function readFrom(client: KeyValueClient, key: Uint8Array, begin: number, 
   return { begin, before, omitted: count - changes.length, changes };
 }
 
+/** The value that this revision has put. Undefined if it has put none, or if the store no longer has it. */
+export async function readVersion(
+  client: KeyValueClient,
+  key: Uint8Array,
+  revision: number,
+): Promise<Uint8Array | undefined> {
+  const record = await client.range({ key, revision }).then(
+    ({ records }) => records[0],
+    async (failure: unknown) => {
+      if (!(failure instanceof StoreError && failure.reason === "compacted")) throw failure;
+      // A version outlives its revision until the history has lost the next one, too.
+      return (await readHistory(client, key, 1)).before;
+    },
+  );
+  return record?.modRevision === revision ? record.value : undefined;
+}
+
 /** Undefined if the revision has no mark yet, or is older than all marks. */
 export function timeOf(marks: readonly TimeMark[], revision: number): number | undefined {
   return revision < (marks[0]?.revision ?? Infinity) ? undefined : markOf(marks, revision)?.atMs;

@@ -17,6 +17,10 @@ export function readKey(word: string, isBase64: boolean): Uint8Array {
 
 const shownBytes = 200;
 
+export function isShortened(bytes: Uint8Array): boolean {
+  return bytes.length > shownBytes;
+}
+
 export function shortKey(key: Uint8Array): string {
   return shortened(key, (start) => visible(showKey(start)));
 }
@@ -26,7 +30,7 @@ export function shortValue(value: Uint8Array): string {
 }
 
 function shortened(bytes: Uint8Array, show: (start: Uint8Array) => string): string {
-  if (bytes.length <= shownBytes) return show(bytes);
+  if (!isShortened(bytes)) return show(bytes);
   // Half a character of UTF-8 would make the whole text look like bytes.
   const end = [0, 1, 2, 3].map((less) => shownBytes - less).find((at) => (bytes[at] ?? 0) >> 6 !== 2) ?? shownBytes;
   return `${show(bytes.subarray(0, end))}... (${showBytes(bytes.length)})`;

@@ -2,7 +2,7 @@
 import type { AwaitedLimit } from "@synod/jobs/internal";
 import { visible } from "@synod/calls/internal";
 import { shellWord } from "@synod/cli/output";
-import { toReadableJson } from "@synod/client/internal";
+import { indentedJson, toReadableJson } from "@synod/client/internal";
 import { showTime } from "../time-flag.ts";
 
 type Row = readonly (string | number | undefined)[];
@@ -33,7 +33,8 @@ export function fields(values: Readonly<Record<string, string | number | undefin
 
 /** Plain data as JSON. JSON itself escapes only some control characters. */
 export function showData(data: unknown, indent?: number): string {
-  const json = JSON.stringify(toReadableJson(data), undefined, indent);
+  const readable = toReadableJson(data);
+  const json = indent === undefined ? JSON.stringify(readable) : indentedJson(readable, indent);
   return json.replace(
     /[\x7f-\x9f\p{Bidi_Control}]/gu,
     (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`,

@@ -16,34 +16,87 @@ export type ReadableJson =
 
 type Path = readonly (string | number)[];
 
+/** The end of a path. Whole paths would cost each value its depth. */
+interface Place {
+  readonly within: Place | undefined;
+  readonly keys: Path;
+  readonly depth: number;
+}
+
+interface Converter {
+  readonly convert: (inner: unknown, ...keys: Path) => ReadableJson;
+  /** The items for which there is room. */
+  readonly fitting: <Item>(items: Iterable<Item>) => Iterable<Item>;
+}
+
 const maxDepth = 500;
 /** An object that appears in several places is written again, until these copies have this weight. One in itself never is. */
 const maxRepeatedWeight = 1_000_000;
 /** The weight of a value, beside that of its characters or bytes. */
 const valueWeight = 10;
+/** Indentation may add this many characters to a text, or as many as that has. */
+const freeIndentation = 1_000_000;
 
-export function toReadableJson(data: unknown): ReadableJson {
-  const paths = new Map<object, Path>();
+/** @param maxLength only this many characters of its text are wanted. What lies behind them may be missing. */
+export function toReadableJson(data: unknown, maxLength = Infinity): ReadableJson {
+  const places = new Map<object, Place>();
   const open = new Set<object>();
   let repeatedWeight = 0;
   let openRepeats = 0;
-  const convert = (value: unknown, path: Path): ReadableJson => {
-    if (openRepeats > 0) repeatedWeight += valueWeight + lengthOf(path.at(-1)) + lengthOf(value);
+  // The text so far has at least this length.
+  let length = 0;
+  function* fitting<Item>(items: Iterable<Item>): Generator<Item, void> {
+    for (const item of items) {
+      if (length > maxLength) return;
+      yield item;
+    }
+  }
+  const convert = (value: unknown, place: Place): ReadableJson => {
+    const ownLength = lengthOf(place.keys.at(-1)) + lengthOf(value);
+    length += 1 + ownLength;
+    if (openRepeats > 0) repeatedWeight += valueWeight + ownLength;
     if (typeof value !== "object" || value === null) return ofPrimitive(value);
-    const first = paths.get(value);
-    if (first !== undefined && (open.has(value) || repeatedWeight > maxRepeatedWeight)) return { $ref: first };
-    if (path.length > maxDepth) return { $tooDeep: true };
+    const first = places.get(value);
+    if (first !== undefined && (open.has(value) || repeatedWeight > maxRepeatedWeight)) {
+      const path = pathTo(first);
+      for (const key of path) length += 1 + lengthOf(key);
+      return { $ref: path };
+    }
+    if (place.depth > maxDepth) return { $tooDeep: true };
     const repeats = first === undefined ? 0 : 1;
-    if (first !== undefined && value instanceof Uint8Array) repeatedWeight += value.length;
-    paths.set(value, first ?? path);
+    if (value instanceof Uint8Array) {
+      length += value.length;
+      repeatedWeight += repeats * value.length;
+    }
+    places.set(value, first ?? place);
     open.add(value);
     openRepeats += repeats;
-    const json = ofObject(value, (inner, ...keys) => convert(inner, [...path, ...keys]));
+    const json = ofObject(value, {
+      convert: (inner, ...keys) => convert(inner, { within: place, keys, depth: place.depth + keys.length }),
+      fitting,
+    });
     openRepeats -= repeats;
     open.delete(value);
     return json;
   };
-  return convert(data, []);
+  return convert(data, { within: undefined, keys: [], depth: 0 });
+}
+
+/** With a line for each value, unless it is nested so deeply that the text would be mostly spaces. */
+export function indentedJson(json: ReadableJson, indent: number): string {
+  const compact = JSON.stringify(json);
+  const spacesOf = (value: ReadableJson, depth: number): number =>
+    typeof value === "object" && value !== null
+      ? Object.values(value).reduce<number>((sum, inner) => sum + spacesOf(inner, depth + 1), 2 * depth * indent)
+      : depth * indent;
+  const isTooDeep = spacesOf(json, 0) > Math.max(freeIndentation, compact.length);
+  return isTooDeep ? compact : JSON.stringify(json, undefined, indent);
+}
+
+function pathTo(end: Place): Path {
+  const parts: Path[] = [];
+  for (let place: Place | undefined = end; place !== undefined; place = place.within) parts.push(place.keys);
+  return parts.reverse().flat();
 }
 
 function lengthOf(value: unknown): number {
@@ -56,15 +109,17 @@ function ofPrimitive(value: unknown): ReadableJson {
   return typeof value === "string" || typeof value === "boolean" || value === null ? value : { $undefined: true };
 }
 
-function ofObject(value: object, convert: (inner: unknown, ...keys: Path) => ReadableJson): ReadableJson {
-  if (Array.isArray(value)) return Array.from(value, (item, at) => convert(item, at));
-  if (value instanceof Set) return { $set: Array.from(value, (item, at) => convert(item, "$set", at)) };
-  if (value instanceof Map) return { $map: Array.from(value, (pair, at) => convert(pair, "$map", at)) };
+function ofObject(value: object, { convert, fitting }: Converter): ReadableJson {
+  if (Array.isArray(value)) return Array.from(fitting(value), (item, at) => convert(item, at));
+  if (value instanceof Set) return { $set: Array.from(fitting(value), (item, at) => convert(item, "$set", at)) };
+  if (value instanceof Map) return { $map: Array.from(fitting(value), (pair, at) => convert(pair, "$map", at)) };
   if (value instanceof Date) return { $date: value.toJSON() };
   if (value instanceof Uint8Array) return { $bytes: btoa(byteString(value)) };
   const properties = Object.entries(value).filter(([, held]) => held !== undefined);
   const within = isTagged(properties) ? ["$object"] : [];
-  const json = Object.fromEntries(properties.map(([key, held]) => [key, convert(held, ...within, key)]));
+  const json = Object.fromEntries(
+    Array.from(fitting(properties), ([key, held]) => [key, convert(held, ...within, key)]),
+  );
   return within.length > 0 ? { $object: json } : json;
 }
 
