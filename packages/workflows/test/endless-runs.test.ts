@@ -28,6 +28,26 @@ describe("continueWith", () => {
     expect(await chat.get("ada")).toMatchObject({ input: "ab", continuations: 2, steps: { length: 3 } });
   });
 
+  test("cleans up after a cancel that finds its history empty", async () => {
+    await using cluster = testCluster();
+    let cleanUps = 0;
+    const perform = async (run, isFirst: boolean) => {
+      if (isFirst) {
+        void loop.close();
+        return run.continueWith(false);
+      }
+      await run.waitFor("message").finally(() => run.step("clean up", () => cleanUps++));
+    };
+    const loop = cluster.workflow("loop", perform);
+    await loop.start(true, { id: "ada" });
+    await cluster.advance(0);
+    expect(await loop.get("ada")).toMatchObject({ continuations: 1, steps: [] });
+    await loop.cancel("ada");
+    cluster.workflow("loop", perform);
+    await cluster.advance(0);
+    expect(cleanUps).toBe(1);
+  });
+
   test("does not give the result of an earlier child to a later step with its name", async () => {
     await using cluster = testCluster();
     const timer = cluster.workflow("timer", (run, ms: number) => run.sleep(ms).then(() => ms));

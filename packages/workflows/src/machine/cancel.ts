@@ -29,7 +29,7 @@ export function cancel(runs: Runs, { force, token, ...name }: CancelRequest): bo
   if (run.isCancelling === true && force !== true) return false;
   cancelChildren(runs, run, force === true);
   if (run.hold !== 0) lifecycle.alert();
-  const hasSteps = run.entries > 1 || (run.steps ?? 0) > 0;
+  const hasSteps = run.generation !== undefined || run.entries > 1 || (run.steps ?? 0) > 0;
   if (hasSteps && force !== true) {
     run.isCancelling = true;
     lifecycle.resume();
