@@ -263,6 +263,7 @@ export class Execution {
     };
     let receipt: Receipt;
     this.#isAlerted = false;
+    if (ending?.type === "end") this.#interruptLimited(ending);
     try {
       receipt = yield* command(link, workflows, "advance", report, lost);
     } catch (failure) {
@@ -284,6 +285,15 @@ export class Execution {
       else this.#attempt(key, receipt.rated?.includes(key));
     }
     return "held";
+  }
+
+  /** Unless the run fails, its end frees the permits of its attempts, and others may begin before the answer is here. */
+  #interruptLimited({ outcome, failedSteps = [] }: Extract<Ending, { readonly type: "end" }>): void {
+    if (outcome.error !== undefined && !(this.#run.isCancelling && failedSteps.length === 0)) return;
+    for (const [key, { interrupt }] of this.#attempts) {
+      const { ask } = this.#replay.pending.get(key) ?? {};
+      if (ask?.type === "step" && ask.flow !== undefined) interrupt(notAwaited());
+    }
   }
 
   /** The report is sent again. If it was stored after all, its revision is stale then. */
