@@ -14,7 +14,7 @@ test("some ordinary seeds have queues, schedules and deadlines, keep all rules, 
     const run = runOf(each);
     expect(run.violation).toBeUndefined();
     hash = run.hash;
-    return ["jobs-started", "runs-started", "keys-expired"].every((name) => name in run.reached);
+    return ["jobs-started", "runs-started", "keys-expired", "rate-used-up"].every((name) => name in run.reached);
   });
   expect(seed).toBeDefined();
   expect(runOf(seed ?? 0).hash).toBe(hash);
@@ -36,6 +36,23 @@ test.each([
     mistake: "a delay is ignored",
     machines: queuesWith({ add: (state, job, context) => add(state, { ...job, delayMs: 0 }, context) }),
     found: /starts before its delay/,
+  },
+  {
+    mistake: "a concurrency allows one more",
+    machines: queuesWith({
+      add(state, job, context) {
+        const concurrency = job.concurrency && { ...job.concurrency, max: job.concurrency.max + 1 };
+        return add(state, { ...job, concurrency }, context);
+      },
+    }),
+    found: /exceeds a concurrency/,
+  },
+  {
+    mistake: "a rate counts half its time",
+    machines: queuesWith({
+      add: (state, job, context) => add(state, { ...job, rate: job.rate && { ...job.rate, perMs: 150 } }, context),
+    }),
+    found: /exceeds a rate/,
   },
   {
     mistake: "ids are forgotten when their job is completed",

@@ -59,7 +59,9 @@ test.each([
     machines: workflowsWith({
       advance(all, report, context) {
         const receipt = advance(all, report, context);
-        if (receipt.status === "completed") all.runs.update([report.workflow, report.id], { signals: 0 });
+        if (receipt.status !== "completed") return receipt;
+        const { token } = all.runs.update([report.workflow, report.id], { signals: 0 });
+        for (const { name, order } of all.signals.rows([token])) all.signals.delete([token, name, order]);
         return receipt;
       },
     }),

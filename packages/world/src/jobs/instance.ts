@@ -121,7 +121,7 @@ export class Instance extends JobCaller {
 
   #newWorker(): WorkerLoop<TakenJob> {
     const { randomness } = this.surroundings;
-    const { queue, holds, now, reached, report } = this.#options;
+    const { queue, limits, holds, now, reached, report } = this.#options;
     const { process, instance } = this;
     const concurrency = randomness.pick([1, 3, 8]);
     const unreported: Handling[] = [];
@@ -143,7 +143,9 @@ export class Instance extends JobCaller {
       job: TakenJob,
       { signal }: AbortController,
       ended: (error?: string, isFinal?: boolean) => void,
+      mayStart: () => boolean,
     ): void => {
+      if (!mayStart()) return ended();
       const isAwake = (): boolean => !process.isOver && now() > this.#awakeAt;
       const handling: Handling = {
         ...job,
@@ -155,6 +157,13 @@ export class Instance extends JobCaller {
         hasLeft: holds.watch(job.id, instance),
       };
       queue.starts(handling);
+      limits.begins({
+        name: job.data,
+        flow: queue.flowOf(job.data),
+        beganAt: now(),
+        // A paused process cannot fire a signal, and the cluster cannot tell it from a dead one.
+        isUnderWay: () => handling.ended === undefined && !signal.aborted && handling.mustKnow(),
+      });
       reached(job.attempt === 1 ? "jobs-started" : "jobs-repeated");
       if (++running > concurrency) report("queue", `${this.name} runs ${running} jobs, but may run ${concurrency}`);
       signal.addEventListener("abort", () => {

@@ -2,6 +2,7 @@
 import type { Link } from "@synod/calls/internal";
 import type { Session } from "@synod/client";
 import { ProcessCaller, type ProcessCallerOptions } from "../protocols/stores/process-caller.ts";
+import type { LimitChecker } from "./limit-checker.ts";
 import type { QueueChecker } from "./queue-checker.ts";
 
 export const queueName = "jobs";
@@ -10,6 +11,7 @@ export interface JobCallerOptions extends ProcessCallerOptions {
   /** Tells the checkers of the log about the commands of a session. */
   readonly watched: (session: Session) => Link["session"];
   readonly queue: QueueChecker;
+  readonly limits: LimitChecker;
   /** The true wall clock, in milliseconds. */
   readonly now: () => number;
   readonly reached: (name: string) => void;

@@ -12,6 +12,7 @@ import { DeadlineCaller } from "./deadline-caller.ts";
 import { Holds } from "./holds.ts";
 import { Instance } from "./instance.ts";
 import type { JobCallerOptions } from "./job-caller.ts";
+import { LimitChecker } from "./limit-checker.ts";
 import { Producer } from "./producer.ts";
 import { QueueChecker } from "./queue-checker.ts";
 import { ScheduleChecker } from "./schedule-checker.ts";
@@ -61,7 +62,8 @@ export function jobCast(
   const everyMs = randomness.pick([100, 250, 600]);
   const queue = new QueueChecker(report, skewMs);
   const schedule = new ScheduleChecker(report, everyMs, skewMs);
-  const shared = { access: accessOf(() => cast.nodes, setting), watched, queue, now, reached };
+  const limits = new LimitChecker(setting, skewMs);
+  const shared = { access: accessOf(() => cast.nodes, setting), watched, queue, limits, now, reached };
   let producer: Producer | undefined;
   let made = 0;
   return {

@@ -68,6 +68,7 @@ export class Producer extends JobCaller {
       delayMs: randomness.pick([0, 0, 0, 100, 700]),
       attempts: randomness.integer(1, 4),
       backoffMs: randomness.pick([0, 20, 150]),
+      ...this.#options.limits.draw("job"),
     };
     const added: Addition = { ...job, calledAt: this.#options.now(), outcome: "unknown" };
     this.#options.queue.adds(added);

@@ -2,10 +2,11 @@
  * Checks the promises of a queue from what programs see: calls of `add`, handlers and their signals, and the dead letters at the
  * end. It never looks into the machine.
  */
+import type { FlowOptions } from "@synod/machines/internal";
 import type { Report } from "../base/violation.ts";
 
 /** A call of `add`. Its data is unique. Times are in simulated milliseconds. */
-export interface Addition {
+export interface Addition extends FlowOptions {
   readonly id: string;
   readonly data: string;
   readonly key: string | undefined;
@@ -54,6 +55,10 @@ export class QueueChecker {
 
   adds(added: Addition): void {
     this.#jobs.set(added.data, { added, handlings: [] });
+  }
+
+  flowOf(data: string): FlowOptions {
+    return this.#jobs.get(data)?.added ?? {};
   }
 
   /** A worker may have lost a lease, also with jobs that it has never seen. */

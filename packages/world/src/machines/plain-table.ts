@@ -51,7 +51,11 @@ export function convertedRows(old: PlainRows, from: number, { migrate }: TableDe
 
 function plainIndex(fields: readonly string[], rows: PlainRows): object {
   const valuesOf = (row: PlainRow): readonly Value[] => fields.map((field) => row[field]);
-  const select = (prefix: readonly Value[] = [], options: RowPageOptions<Values> = {}): PlainRow[] => {
+  const select = (
+    prefix: readonly Value[] | RowPageOptions<Values> = [],
+    options: RowPageOptions<Values> = {},
+  ): PlainRow[] => {
+    if (!("length" in prefix)) return select([], prefix);
     const { from, to, reverse = false, after } = options;
     const sign = reverse ? -1 : 1;
     const last = typeof after === "string" ? valuesOf(JSON.parse(after)) : undefined;

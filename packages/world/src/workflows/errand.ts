@@ -1,5 +1,6 @@
 /** The function of the simulated workflow, in each of its versions. */
-import type { Run, Workflow } from "@synod/workflows/internal/worker";
+import type { FlowOptions } from "@synod/machines/internal";
+import type { Run, StepAttempt, Workflow } from "@synod/workflows/internal/worker";
 import type { Stamped, Version } from "./deploys.ts";
 import { ledger } from "./ledger.ts";
 import { answers, attempts, childPlan, stumblingChildPlan, workflowName } from "./plan.ts";
@@ -10,6 +11,7 @@ export interface StepCall {
   /** Tells the step from all others of all runs. */
   readonly label: string;
   readonly key: string;
+  readonly flow: FlowOptions;
   /** What the function had got when it asked for the step. */
   readonly trail: Trail;
   readonly fails: boolean;
@@ -20,7 +22,7 @@ export interface Service {
   /** A careless change is applied only to runs that are under way. Others would need that code to their end. */
   readonly isUnderWay: (id: string) => boolean;
   readonly isRepaired: (id: string) => boolean;
-  readonly handle: (call: StepCall) => Promise<string>;
+  readonly handle: (call: StepCall, attempt: StepAttempt) => Promise<string>;
 }
 
 type Wait = Promise<Stamped<Signal>>;
@@ -36,25 +38,30 @@ export class Errand {
   readonly #run: Run;
   readonly #input: Stamped<Input>;
   readonly #service: Service;
-  #trail: Trail = [];
+  #trail: Trail;
   #loser: Wait | undefined;
 
   constructor(run: Run, input: Stamped<Input>, service: Service) {
     this.#run = run;
     this.#input = input;
     this.#service = service;
+    this.#trail = input.trail ?? [];
   }
 
-  async perform(): Promise<Trail> {
+  async perform(): Promise<unknown> {
     const { id } = this.#run;
     const { version, isUnderWay } = this.#service;
-    if (version === "shorter" && isUnderWay(id)) return [];
-    if (version === "longer" && isUnderWay(id)) await this.#step("careless", carelessLabel);
+    // A run that has continued may have an empty history, which any code fits.
+    const mayBeCareless = this.#trail.length === 0 && isUnderWay(id);
+    if (version === "shorter" && mayBeCareless) return [];
+    if (version === "longer" && mayBeCareless) await this.#step("careless", carelessLabel);
     try {
       for (const [place, part] of this.#input.plan.entries()) {
+        if (place < this.#trail.length) continue;
         if (place === guardedPlace && (await this.#changed("audit"))) await this.#step("audit", `${id}/audit`);
         const entry = await this.#performPart(part, `${id}/${place}`);
         this.#trail = [...this.#trail, entry];
+        if (part.kind === "continue") return await this.#run.continueWith({ ...this.#input, trail: this.#trail });
       }
       return this.#trail;
     } catch (error) {
@@ -87,6 +94,8 @@ export class Errand {
         return `booked ${await run.call(ledger).book(label)}`;
       case "child":
         return this.#child(childPlan, label);
+      case "continue":
+        return part.kind;
       case "stamp":
         return `stamp#${this.#input.stamp}`;
       case "price":
@@ -111,18 +120,19 @@ export class Errand {
   }
 
   #step(name: string, label: string, failures = 0): Promise<string> {
-    const call = { id: this.#run.id, label, trail: this.#trail };
-    const { handle } = this.#service;
-    const options = { attempts, backoffMs: 30 };
-    return this.#run.step(name, ({ key, attempt }) => handle({ ...call, key, fails: attempt <= failures }), options);
+    return this.#ask(name, label, attempts, (attempt) => attempt <= failures);
   }
 
   #stumble(label: string): Promise<string> {
-    const call = { id: this.#run.id, label, trail: this.#trail };
-    const { handle, isRepaired } = this.#service;
-    return this.#run.step("stumble", ({ key }) => handle({ ...call, key, fails: !isRepaired(call.id) }), {
-      attempts: 1,
-    });
+    return this.#ask("stumble", label, 1, () => !this.#service.isRepaired(this.#run.id));
+  }
+
+  #ask(name: string, label: string, most: number, fails: (attempt: number) => boolean): Promise<string> {
+    const flow = this.#input.stepFlows?.[this.#trail.length] ?? {};
+    const call = { id: this.#run.id, label, flow, trail: this.#trail };
+    const perform = (given: StepAttempt): Promise<string> =>
+      this.#service.handle({ ...call, key: given.key, fails: fails(given.attempt) }, given);
+    return this.#run.step(name, perform, { attempts: most, backoffMs: 30, ...flow });
   }
 
   async #child(plan: Plan, id: string): Promise<string> {

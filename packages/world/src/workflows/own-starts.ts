@@ -44,7 +44,7 @@ export class OwnStarts {
     });
     return answerTo((resolve, reject) => {
       this.#callers.add(reject);
-      workflow.start(input, { id }).then(
+      workflow.start(input, { id, ...input.flow }).then(
         ({ isDuplicate }) => {
           // The function returns a trail.
           void runner

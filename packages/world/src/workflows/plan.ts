@@ -1,4 +1,5 @@
 /** The input of a simulated run is a plan. Its result is a trail, with one entry for each part of the plan. */
+import type { FlowOptions } from "@synod/machines/internal";
 import type { Randomness } from "../base/randomness.ts";
 
 export const workflowName = "errand";
@@ -9,7 +10,7 @@ export const answers = ["yes", "no"] as const;
 
 export type Part =
   | { readonly kind: "step"; readonly failures: number }
-  | { readonly kind: "all" | "race" | "call" | "child" }
+  | { readonly kind: "all" | "race" | "call" | "child" | "continue" }
   /** What the schema has added to the input, and a number that depends on `run.changed`. */
   | { readonly kind: "stamp" | "price" }
   | { readonly kind: "sleep" | "hurry"; readonly durationMs: number }
@@ -35,6 +36,11 @@ export interface Value {
 
 export interface Input extends Value {
   readonly plan: Plan;
+  /** The limits of the run, and those of the steps of each part. */
+  readonly flow?: FlowOptions;
+  readonly stepFlows?: readonly FlowOptions[];
+  /** What the run had got when it continued with this input. */
+  readonly trail?: Trail;
 }
 
 export interface Signal extends Value {
@@ -55,6 +61,7 @@ export function drawPlan(randomness: Randomness): Plan {
       [{ kind: "race" }],
       [{ kind: "call" }],
       [{ kind: "child" }],
+      [{ kind: "continue" }],
       [{ kind: "sleep", durationMs: randomness.pick([0, 100, 700]) }],
       [{ kind: "hurry", durationMs: randomness.pick([1, 50]) }],
       [{ kind: "signal", timeout: randomness.pick(["none", "option", "sleep"] as const) }],
@@ -72,7 +79,9 @@ export function drawPlan(randomness: Randomness): Plan {
     [{ kind: "step", failures: randomness.integer(0, 1) }],
     [{ kind: randomness.pick(["all", "race"] as const) }],
   ]);
-  return [...opening, { kind: "stamp" }, { kind: "price" }, plainStep, ...parts.flat(), plainStep];
+  // The loser of a race may outlive its run.
+  const last = randomness.pick<Part>([plainStep, { kind: "race" }]);
+  return [...opening, { kind: "stamp" }, { kind: "price" }, plainStep, ...parts.flat(), last];
 }
 
 /** The names of the signals that the plan needs, and perhaps of one more. Some come while the run waits for another. */
@@ -107,7 +116,8 @@ export function entriesFor(id: string, plan: Plan, place: number): readonly stri
     case "child":
       return [`${label}/0`];
     case "stamp":
-      return ["stamp"];
+    case "continue":
+      return [part.kind];
     case "price":
       return ["price 100", "price 120"];
     case "signal":

@@ -22,6 +22,9 @@ export const workflowSituations: Readonly<Record<string, string>> = {
   "workflows-claimed": "an instance takes a run in the command that starts it",
   "workflows-claims-lost": "an instance has taken a run that it has started, and does not get the answer",
   "workflows-scheduled": "a schedule starts runs after the faults",
+  "workflows-continued": "a run begins again with an empty history",
+  "concurrency-used-up": "as many runs or steps are under way as their limit allows",
+  "rate-used-up": "as many runs or steps begin as their rate allows",
   "workflows-changed": "a run takes a step behind run.changed",
   "workflows-paused": "a run pauses, because the code of an instance does not fit it",
 };

@@ -3,6 +3,7 @@ import { answerTo, both, command, pause, run, until, type Routine } from "@synod
 import { decodeData, encodeRule, schedules } from "@synod/jobs/internal";
 import { encodeValue, workflows, type RunName, type RunSummary, type StepOutcome } from "@synod/workflows/internal";
 import { JobCaller } from "../jobs/job-caller.ts";
+import { mistakeInEvents } from "./event-checker.ts";
 import { ledger } from "./ledger.ts";
 import { childPlan, drawPlan, drawSignals, workflowName as workflow } from "./plan.ts";
 import type { Input, Plan, Signal, Trail } from "./plan.ts";
@@ -96,10 +97,11 @@ export class Starter extends JobCaller {
 
   *#follow(id: string): Routine<void> {
     const { randomness } = this.surroundings;
-    const { checker } = this.#options;
+    const { checker, limits } = this.#options;
     const name = { workflow, id };
     const plan = drawPlan(randomness);
-    const input: Input = { plan, isNew: randomness.chance(newChance) };
+    const stepFlows = plan.map(() => limits.draw("step"));
+    const input: Input = { plan, flow: limits.draw("run"), stepFlows, isNew: randomness.chance(newChance) };
     const start = (): Routine<boolean> => this.#startRun(id, input);
     this.#open.add(id);
     if (!(yield* this.#insist((isRepeated) => orTrue(start(), isRepeated))))
@@ -110,6 +112,10 @@ export class Starter extends JobCaller {
     if (yield* this.#insist(start)) checker.broken(`the id ${id} starts a second run`);
     const trail = this.#judge(id, plan, outcome, cancel);
     if (trail !== undefined) yield* this.#judgeSignals(name, { plan, trail, sent });
+    const events = { machine: workflows, name: "events", input: name } as const;
+    const page = yield* this.#insist(() => until(this.link(), events, (answer) => answer, never));
+    const mistake = mistakeInEvents(id, page, trail ?? []);
+    if (mistake !== undefined) checker.broken(`the run ${id} ${mistake}`);
     this.#open.delete(id);
   }
 
@@ -145,7 +151,9 @@ export class Starter extends JobCaller {
     if (starts !== undefined && !value.isNew && randomness.chance(0.7))
       return yield* starts.start(id, value, !this.isFinishing && randomness.chance(0.15));
     const input = encodeValue("a plan", value);
-    return (yield* command(this.link(), workflows, "startRun", { workflow, id, input }, never)) !== false;
+    return (
+      (yield* command(this.link(), workflows, "startRun", { workflow, id, input, ...value.flow }, never)) !== false
+    );
   }
 
   *#judgeSignals(name: RunName, known: Omit<EndedSignals, "stored">): Routine<void> {
@@ -200,6 +208,8 @@ export class Starter extends JobCaller {
     const force = randomness.chance(0.25);
     const link = this.link();
     yield* this.#idle(1000);
+    // A run without steps has nothing to clean up, and ends at once.
+    if (force || !this.#options.checker.hasBegun(name.id)) this.#options.checker.cutShort(name.id);
     return yield* this.#insist(function* (isRepeated): Routine<Cancel> {
       if (yield* command(link, workflows, "cancel", { ...name, force }, never))
         return { endings: ["cancelled"], force };

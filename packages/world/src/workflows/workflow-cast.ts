@@ -4,6 +4,7 @@ import { newStore } from "@synod/store/internal";
 import { WorkflowRunner } from "@synod/workflows/internal/worker";
 import { microsecondsPerMillisecond } from "../base/clock.ts";
 import { Holds } from "../jobs/holds.ts";
+import { LimitChecker } from "../jobs/limit-checker.ts";
 import { Aborts } from "../machines/aborts.ts";
 import { Executions } from "../machines/executions.ts";
 import { hostingCast, type HostingCast } from "../machines/hosting.ts";
@@ -48,12 +49,15 @@ export function workflowCast(setting: Setting, { machines = [], Runner = Workflo
     },
   );
   const checker = new WorkflowChecker(report, skewMs);
-  const shared = { access: accessOf(() => cast.nodes, setting), watched, checker, now, reached };
+  const limits = new LimitChecker(setting, skewMs);
+  const shared = { access: accessOf(() => cast.nodes, setting), watched, checker, limits, now, reached };
   const service = { Runner, holds, deploys: new Deploys(reached) };
   const instances: WorkflowInstance[] = [];
   let made = 0;
   return {
     ...cast,
+    // Under a limit, the runs that are left go one after another.
+    progressTicks: 4 * cast.progressTicks,
     // An instance that is alone keeps its runs after its lease has expired.
     clients: 1 + setting.randomness.stream("workflow-cast").integer(1, 3),
     newCaller(surroundings) {

@@ -32,6 +32,9 @@ export class WorkflowChecker {
   /** The labels of the steps that have succeeded on an instance which then closed in order. */
   readonly #handedOver = new Set<string>();
   readonly #successes = new Map<string, Success>();
+  /** Whether the function of each run is between its first call and its first end. */
+  readonly functions = new Map<string, boolean>();
+  readonly #cutShort = new Set<string>();
   readonly #repaired = new Set<string>();
 
   constructor(report: Report, skewMs: number) {
@@ -53,6 +56,15 @@ export class WorkflowChecker {
   /** From now on, no step fails the run or its children. */
   repair(id: string): void {
     this.#repaired.add(id);
+  }
+
+  /** A cancel may end the run without waiting for its instance. That frees the permits of work that goes on, or is about to begin. */
+  cutShort(id: string): void {
+    this.#cutShort.add(id);
+  }
+
+  isCutShort(id: string): boolean {
+    return this.#cutShort.has(id);
   }
 
   /** A step is called. Returns a value that no other call has. */

@@ -5,12 +5,13 @@
 import { run } from "@synod/calls/internal";
 import type { Address, ServiceMessage } from "@synod/protocol";
 import { defaultKeepMs } from "@synod/workflows/internal";
-import type { Definition, WorkflowRunner } from "@synod/workflows/internal/worker";
+import type { Definition, Run, StepAttempt, WorkflowRunner } from "@synod/workflows/internal/worker";
 import type { Holds } from "../jobs/holds.ts";
 import { JobCaller, type JobCallerOptions } from "../jobs/job-caller.ts";
 import { Connection } from "./connection.ts";
 import type { Deploys, Stamped } from "./deploys.ts";
-import { Errand, type StepCall } from "./errand.ts";
+import { Errand, type Service, type StepCall } from "./errand.ts";
+import type { Emitted } from "./event-checker.ts";
 import { OwnStarts } from "./own-starts.ts";
 import { workflowName, type Input } from "./plan.ts";
 import type { Success, WorkflowChecker } from "./workflow-checker.ts";
@@ -76,7 +77,7 @@ export class WorkflowInstance extends JobCaller {
     const { randomness } = this.surroundings;
     const { checker, reached, now, deploys, Runner } = this.#options;
     const version = this.isFinishing ? "guarded" : deploys.draw(randomness);
-    const handle = (call: StepCall): Promise<string> => this.#handle(call, connection);
+    const handle = (call: StepCall, attempt: StepAttempt): Promise<string> => this.#handle(call, attempt, connection);
     const service = { version, isUnderWay: checker.isUnderWay, isRepaired: checker.isRepaired, handle };
     const schema = deploys.schemaOf(version);
     this.#pause = undefined;
@@ -98,7 +99,7 @@ export class WorkflowInstance extends JobCaller {
       name: workflowName,
       code: version,
       // The input is the output of the schema.
-      perform: (own, input) => new Errand(own, input as Stamped<Input>, service).perform(),
+      perform: (own, input) => this.#perform(own, input as Stamped<Input>, service),
       input: schema,
       signals: { go: schema, yes: schema, no: schema },
       concurrency: this.isFinishing ? 100 : randomness.pick([1, 3, 100]),
@@ -175,17 +176,44 @@ export class WorkflowInstance extends JobCaller {
     );
   }
 
-  #handle(call: StepCall, connection: Connection): Promise<string> {
+  async #perform(own: Run, input: Stamped<Input>, service: Service): Promise<unknown> {
+    const { checker, limits, now, reached } = this.#options;
+    const { functions } = checker;
+    const { id } = own;
+    const { flow = {}, trail } = input;
+    if (trail !== undefined) reached("workflows-continued");
+    if (!functions.has(id) && !checker.isCutShort(id)) {
+      functions.set(id, true);
+      const isUnderWay = (): boolean => functions.get(id) === true && !checker.isCutShort(id);
+      limits.begins({ name: id, flow, beganAt: now(), isUnderWay });
+    }
+    let continues = false;
+    try {
+      const result = await new Errand(own, input, service).perform();
+      continues = !Array.isArray(result);
+      return result;
+    } finally {
+      if (!continues) functions.set(id, false);
+    }
+  }
+
+  #handle(call: StepCall, { signal, emit }: StepAttempt, connection: Connection): Promise<string> {
     const { randomness } = this.surroundings;
-    const { checker, now, reached, deploys, holds } = this.#options;
+    const { checker, limits, now, reached, deploys, holds } = this.#options;
     const { process, instance } = this;
-    const { id, label, fails } = call;
+    const { id, label, flow, fails } = call;
     const beganAt = now();
     const value = checker.begins(call, instance, beganAt);
     const durationMs = randomness.integer(0, randomness.pick([0, 0, 50, 50, longestStepMs]));
     if (this.#isClosing) checker.broken(`the step ${label} begins on an instance that closes`);
+    const isTaken = holds.watch(id, instance);
+    let hasEnded = false;
+    // An instance that is paused or cut off does not know that its run has gone to another, and the permits with it.
+    const isUnderWay = (): boolean =>
+      !(hasEnded || process.isOver || signal.aborted || isTaken() || checker.isCutShort(id));
+    if (!checker.isCutShort(id)) limits.begins({ name: value, flow, beganAt, isUnderWay });
+    void emit([value, 0] satisfies Emitted);
     if (!fails) {
-      const isTaken = holds.watch(id, instance);
       const success: Success = {
         label,
         value,
@@ -203,7 +231,12 @@ export class WorkflowInstance extends JobCaller {
     deploys.works();
     reached(label.endsWith("audit") ? "workflows-changed" : "workflows-steps");
     return new Promise((resolve, reject) => {
-      this.after(durationMs, () => (fails ? reject(new Error(value)) : resolve(value)));
+      this.after(durationMs, () => {
+        hasEnded = true;
+        void emit([value, 1] satisfies Emitted);
+        if (fails) reject(new Error(value));
+        else resolve(value);
+      });
     });
   }
 }
