@@ -117,6 +117,35 @@ describe("a cancel", () => {
     },
   );
 
+  test("reaches a wide tree whose inner runs have ended, and the tree leaves no rows", async () => {
+    await using cluster = testCluster();
+    const node: Workflow<readonly number[]> = cluster.workflow(
+      "node",
+      async (run, [width, ...rest]: readonly number[]) => {
+        if (width === undefined) return void (await run.waitFor("end"));
+        for (let count = 0; count < width; count++) await run.start(node, rest);
+      },
+      { keepMs: 1000 },
+    );
+    const root = cluster.workflow("root", async (run) => {
+      for (const widths of [[300], [2, 1, 2], [2, 2]]) await run.start(node, widths);
+      await run.waitFor("never");
+    });
+    const { id } = await root.start();
+    await cluster.advance(0);
+    const leaves = await Array.fromAsync(node.list({ state: "waiting", isNewestFirst: true }));
+    for (const leaf of leaves.slice(0, 5)) await node.signal(leaf.id, "end");
+    await cluster.advance(1000);
+    await root.cancel(id);
+    await cluster.advance(0);
+    expect(await node.counts()).toMatchObject({ cancelled: 300 + 4 + 4 - 5, waiting: 0, running: 0 });
+    const { tables = [] } = (await cluster.inspect().machines()).find(({ name }) => name === "synod/workflows") ?? {};
+    expect(tables.filter(({ name }) => name === "children" || name === "stubs")).toMatchObject([
+      { rows: 0 },
+      { rows: 0 },
+    ]);
+  });
+
   test("goes through a child that has failed, and through one that was removed", async () => {
     await using cluster = testCluster();
     const leaf = cluster.workflow("leaf", (run) => run.waitFor("never"));

@@ -4,8 +4,8 @@
  */
 import { RunCancelled } from "@synod/machines/internal";
 import { failureOf } from "./failure.ts";
-import { cancelChildren } from "./family.ts";
 import type { RunName, StepOutcome } from "./history.ts";
+import type { RunLifecycle } from "./lifecycle.ts";
 import type { Runs } from "./runs.ts";
 
 export interface CancelRequest extends RunName {
@@ -15,19 +15,29 @@ export interface CancelRequest extends RunName {
   readonly token?: string | undefined;
 }
 
+/** The slots of a run or stub that a cancel has yet to reach. */
+export interface CancelledSlots {
+  readonly token: string;
+  readonly force: boolean | undefined;
+  readonly from?: number | undefined;
+  readonly to?: number | undefined;
+}
+
+/** A command cancels this many children, and leaves their children and the rest to timers. */
+const pageChildren = 250;
+
 /** Returns false if there is no such run, if it has ended, or if it is cleaning up and the cancel is not forced. */
 export function cancel(runs: Runs, { force, token, ...name }: CancelRequest): boolean {
   const lifecycle = runs.open(name);
   if (lifecycle === undefined || (token ?? lifecycle.run.token) !== lifecycle.run.token) return false;
   const { run } = lifecycle;
-  const isFromAncestor = token !== undefined;
-  if (isFromAncestor) run.dueCancel = undefined;
   if (run.outcome !== undefined) {
-    if (isFromAncestor) cancelChildren(runs, run, force === true);
+    // A child that has failed may have children that go on.
+    if (token !== undefined) passOn(lifecycle, force);
     return false;
   }
   if (run.isCancelling === true && force !== true) return false;
-  cancelChildren(runs, run, force === true);
+  passOn(lifecycle, force);
   if (run.hold !== 0) lifecycle.alert();
   const hasSteps = run.generation !== undefined || run.entries > 1 || (run.steps ?? 0) > 0;
   if (hasSteps && force !== true) {
@@ -37,10 +47,31 @@ export function cancel(runs: Runs, { force, token, ...name }: CancelRequest): bo
   return true;
 }
 
+export function cancelChildren(runs: Runs, { token, force, from, to }: CancelledSlots): void {
+  const { tables, context } = runs;
+  const page = [...tables.children.rows([token], { from, to }).take(pageChildren + 1)];
+  for (const { relative, workflow, id = "" } of page.slice(0, pageChildren)) {
+    if (workflow !== undefined) cancel(runs, { workflow, id, token: relative, force });
+    else {
+      tables.stubs.update(relative, { passesCancel: true });
+      context.after(0).cancelChildren({ token: relative, force });
+    }
+  }
+  const next = page[pageChildren];
+  if (next !== undefined) context.after(0).cancelChildren({ token, force, from: next.slot, to });
+}
+
 export function cancelledOutcome(name: RunName): StepOutcome {
   return failureOf(cancelledError(name));
 }
 
 export function cancelledError({ workflow, id }: RunName): RunCancelled {
   return new RunCancelled(`the run ${id} of the workflow ${workflow} was cancelled`);
+}
+
+/** The children that its clean-up starts get later slots, and are spared. */
+function passOn({ run, context }: RunLifecycle, force: boolean | undefined): void {
+  if (run.children === undefined) return;
+  run.passesCancel = true;
+  context.after(0).cancelChildren({ token: run.token, force, to: run.children + 1 });
 }

@@ -1,6 +1,6 @@
 /** Starts the children of a run, and lets its steps wait for them. */
 import { failureOf } from "./failure.ts";
-import { addChild, knownRunOf } from "./family.ts";
+import { addChild } from "./family.ts";
 import { partsOfKey, startKeyOf, type StepEvent } from "./history.ts";
 import { outcomeOfRun, type RunLifecycle } from "./lifecycle.ts";
 import { encodeValue } from "./limits.ts";
@@ -28,14 +28,8 @@ export function startChild(
     parent.arrive(steps.open(startKeyOf(key), context.now), { value: encodeValue("isDuplicate", known !== undefined) });
   }
   const child = known ?? runs.start({ ...name, input, tags: run.tags, priority: run.priority, trace: run.trace });
-  if (known === undefined) adoptChild(parent, child);
+  if (known === undefined) addChild(runs.tables, run, child.run);
   awaitChild(parent, key, child);
-}
-
-/** From now on it is cancelled with the parent. */
-export function adoptChild({ run, tables }: RunLifecycle, child: RunLifecycle): void {
-  child.run.parent = knownRunOf(run);
-  if (child.run.state !== "completed" && child.run.state !== "cancelled") addChild(tables, run, child.run);
 }
 
 /** An instance that has kept the function of the run reads its children again after this. */

@@ -91,13 +91,12 @@ export function events(tables: WorkflowTables, { workflow, id, from, token }: Ev
   return { token: run.token, batches, isLast: run.outcome !== undefined && run.stage !== "active" };
 }
 
-/** Deletes the events of a run that is forgotten. */
-export function dropEvents(tables: WorkflowTables, token: string, { after }: WorkflowContext): void {
-  let left = pageRows;
-  for (const { end } of tables.events.rows([token])) {
-    if (left-- === 0) return void after(0).dropEvents(token);
-    tables.events.delete([token, end]);
-  }
+/** Deletes the events of a run that is forgotten. Returns the number of rows that it has deleted at once. */
+export function dropEvents(tables: WorkflowTables, token: string, { after }: WorkflowContext): number {
+  const page = [...tables.events.rows([token]).take(pageRows)];
+  for (const { end } of page) tables.events.delete([token, end]);
+  if (page.length === pageRows) after(0).dropEvents(token);
+  return page.length;
 }
 
 export function forgetEmitters({ emitters }: WorkflowTables, { token, events: count }: Readonly<StoredRun>): void {

@@ -1,59 +1,59 @@
 /**
- * Knows which runs a cancel must reach. A run that ends passes its children on to the run that it was cancelled with. So a chain of
- * runs that start each other costs one row, however long it is, and no link breaks when an ended run is forgotten.
+ * The tree that a cancel goes through. Each child has a slot under its parent. A run that ends leaves the tree: its only child takes
+ * its slot, and a stub stays for several. So a chain of runs that start each other costs one row, however long it is, and no link breaks
+ * when an ended run is forgotten.
  */
 import type { RunName } from "./history.ts";
-import type { KnownRun, StoredRun, WorkflowContext, WorkflowTables } from "./tables.ts";
+import type { ChildSlot, FamilyMember, StoredRun, WorkflowTables } from "./tables.ts";
 
 interface Family {
   readonly tables: WorkflowTables;
-  readonly context: WorkflowContext;
   open(name: RunName): { readonly run: StoredRun } | undefined;
 }
 
-export function knownRunOf({ queue: workflow, id, token }: Readonly<StoredRun>): KnownRun {
-  return { workflow, id, token };
-}
-
-export function addChild(tables: WorkflowTables, run: StoredRun, child: Readonly<StoredRun>): void {
-  tables.children.put({ token: run.token, relative: child.token, workflow: child.queue, id: child.id });
-  run.children = (run.children ?? 0) + 1;
-}
-
-/** Each gets a command of its own, because it may have thousands of children itself. */
-export function cancelChildren(family: Family, run: Readonly<StoredRun>, force: boolean): void {
-  for (const child of childrenOf(family, run)) {
-    child.dueCancel = { force };
-    family.context.after(0).cancel({ ...knownRunOf(child), force });
-  }
+export function addChild(tables: WorkflowTables, parent: StoredRun, child: StoredRun): void {
+  child.parent = { workflow: parent.queue, id: parent.id, token: parent.token };
+  if (child.state === "completed" || child.state === "cancelled") return;
+  const slot = (parent.children = (parent.children ?? 0) + 1);
+  tables.children.put({ token: parent.token, slot, relative: child.token, workflow: child.queue, id: child.id });
+  child.above = parent.token;
+  child.slot = slot;
 }
 
 /** The run has ended for good. */
 export function leaveFamily(family: Family, run: StoredRun): void {
-  const { tables } = family;
-  // The timer would find neither the run nor its children.
-  if (run.dueCancel !== undefined) cancelChildren(family, run, run.dueCancel.force);
-  run.dueCancel = undefined;
-  const above = openKnown(family, run.guardian ?? run.parent);
-  const guardian = above !== undefined && tables.children.delete([above.token, run.token]) ? above : undefined;
-  if (guardian !== undefined) guardian.children = (guardian.children ?? 0) - 1;
-  if ((run.children ?? 0) === 0) return;
-  if (guardian !== undefined) {
-    for (const child of childrenOf(family, run)) {
-      child.guardian = knownRunOf(guardian);
-      addChild(tables, guardian, child);
-    }
+  if (run.above === undefined && run.children === undefined) return;
+  const { token, above, slot, passesCancel } = run;
+  run.above = undefined;
+  run.slot = undefined;
+  run.children = undefined;
+  let member: FamilyMember | undefined = { token, above, slot, passesCancel };
+  while (member !== undefined) member = dissolve(family, member);
+}
+
+/** Returns the stub above it, if that has lost a child. */
+function dissolve(family: Family, member: FamilyMember): FamilyMember | undefined {
+  const { children, stubs } = family.tables;
+  const { token, above, slot = 0 } = member;
+  const [first, second] = children.rows([token]).take(2);
+  // A cancel that is on its way would not find a child that has moved.
+  if (first !== undefined && (second !== undefined || member.passesCancel === true)) {
+    stubs.put(member);
+    if (above !== undefined) children.put({ token: above, slot, relative: token });
+    return undefined;
   }
-  for (const { relative } of tables.children.rows([run.token])) tables.children.delete([run.token, relative]);
-  run.children = 0;
+  stubs.delete(token);
+  if (first !== undefined) moveUp(family, first, member);
+  if (first !== undefined || above === undefined) return undefined;
+  children.delete([above, slot]);
+  return stubs.get(above);
 }
 
-function childrenOf(family: Family, { token, children = 0 }: Readonly<StoredRun>): StoredRun[] {
-  const rows = children === 0 ? [] : [...family.tables.children.rows([token])];
-  return rows.flatMap(({ workflow, id, relative }) => openKnown(family, { workflow, id, token: relative }) ?? []);
-}
-
-function openKnown(family: Family, known: KnownRun | undefined): StoredRun | undefined {
-  const run = known && family.open(known)?.run;
-  return run?.token === known?.token ? run : undefined;
+function moveUp(family: Family, child: ChildSlot, { above, slot = 0 }: FamilyMember): void {
+  const { children, stubs } = family.tables;
+  const { relative, workflow, id = "" } = child;
+  children.delete([child.token, child.slot]);
+  if (above !== undefined) children.put({ ...child, token: above, slot });
+  if (workflow === undefined) stubs.update(relative, { above, slot });
+  else Object.assign(family.open({ workflow, id })?.run ?? {}, { above, slot });
 }

@@ -144,22 +144,20 @@ export class RunLifecycle {
   /** Returns about the size of what it has deleted. */
   forget(): number {
     const { run, tables } = this;
-    const { token, steps = 0, signals = 0, children = 0 } = run;
+    const { token, steps = 0, signals = 0 } = run;
     if (run.hold !== 0) this.alert();
     this.steps.closeAll();
     this.forgetFailedSteps();
     if (signals > 0)
       for (const { name, order } of tables.signals.rows([token])) tables.signals.delete([token, name, order]);
-    if (run.state === "failed" || children > 0) leaveFamily(this.#host, run);
+    leaveFamily(this.#host, run);
     setTags(tables, run, false);
-    if (run.events !== undefined) {
-      forgetEmitters(tables, run);
-      dropEvents(tables, token, this.context);
-    }
+    forgetEmitters(tables, run);
+    const batches = run.events === undefined ? 0 : dropEvents(tables, token, this.context);
     const pagedBytes = replaceHistory(tables, run, []);
     this.line.workflow[run.state] -= 1;
     this.line.remove(run);
-    return (run.outcome?.length ?? 0) + pagedBytes + rowBytes * (steps + signals + children);
+    return (run.outcome?.length ?? 0) + pagedBytes + rowBytes * (steps + signals + batches);
   }
 
   forgetFailedSteps(): void {

@@ -1,7 +1,8 @@
 /** Lets a run go on that has failed, is paused, or waits in a backoff. */
 import { notFound } from "@synod/machines/internal";
-import { adoptChild, awaitChild, openChild } from "./children.ts";
+import { awaitChild, openChild } from "./children.ts";
 import { failureOf } from "./failure.ts";
+import { addChild } from "./family.ts";
 import { partsOfKey, type FailedStep, type RunName } from "./history.ts";
 import type { RunLifecycle } from "./lifecycle.ts";
 import { exceededLimitOf } from "./limits.ts";
@@ -76,7 +77,8 @@ export function retryChild(
   if (child === undefined) return parent.notify(key, failureOf(notFound(workflow, id)));
   // Otherwise the parent fails again, now with the id, and the next retry is refused with the reason.
   if (child.run.state === "failed" && reasonAgainst(runs.tables, child.run) === undefined) revive(runs, child);
-  if (child.run.startedAt === step.startedAt && child.run.parent === undefined) adoptChild(parent, child);
+  if (child.run.startedAt === step.startedAt && child.run.parent === undefined)
+    addChild(runs.tables, parent.run, child.run);
   parent.steps.close(step);
   awaitChild(parent, key, child);
   if (child.run.outcome !== undefined) parent.wake();

@@ -7,7 +7,7 @@ import { builtInTables, table, withColumns, type BuiltInContext, type TablesOf }
 import type { FailedStep, OpenStep, RunName, RunState, StoredSignal } from "./history.ts";
 
 /** Times are in milliseconds since 1970. Most runs sleep or have ended, so what only some need is optional. */
-export interface StoredRun extends Task {
+export interface StoredRun extends Task, FamilyMember {
   /** Tells it from other runs that had this id. The ids of its children begin with it. */
   readonly token: string;
   readonly startedAt: number;
@@ -36,7 +36,6 @@ export interface StoredRun extends Task {
   agenda?: number;
   listeners?: number;
   signals?: number;
-  children?: number;
   waiters?: number;
   /** The number of its steps in a backoff, and whether it is listed for these. */
   backoffs?: number;
@@ -52,10 +51,8 @@ export interface StoredRun extends Task {
   eventBytes?: number;
   /** The run whose child it is. */
   parent?: KnownRun;
-  /** The ancestor that it is cancelled with, if its parent has ended. */
-  guardian?: KnownRun;
-  /** Set while a timer is about to pass the cancel of an ancestor on to it. */
-  dueCancel?: { readonly force: boolean } | undefined;
+  /** The number of slots that it has given to children. */
+  children?: number | undefined;
   /** Until its function has gone on: the code whose usual first steps its start has opened. */
   expectedBy?: string | undefined;
   isCancelling?: boolean;
@@ -121,13 +118,24 @@ export interface Listener extends OfRun, Pick<StoredStep, "key" | "revision"> {
 
 export interface SignalRow extends OfRun, StoredSignal, Moment {}
 
-/** A run that is cancelled with this one: a child, or a descendant whose parent has ended. It has not ended itself, or has failed. */
-export interface Relative extends OfRun, RunName {
+/** A run, or the stub of one that has ended, in the tree that a cancel goes through. */
+export interface FamilyMember extends OfRun {
+  /** The token of the member that it is cancelled with, and its slot there. */
+  above?: string | undefined;
+  slot?: number | undefined;
+  /** Whether a cancel has been sent to its children. */
+  passesCancel?: boolean | undefined;
+}
+
+/** A stub has no name. */
+export interface ChildSlot extends OfRun, Partial<RunName> {
+  readonly slot: number;
   readonly relative: string;
 }
 
 /** A run whose step waits for this one. */
-export interface WaitingRun extends Relative {
+export interface WaitingRun extends OfRun, RunName {
+  readonly relative: string;
   readonly key: string;
   readonly generation?: number | undefined;
 }
@@ -205,8 +213,9 @@ const runColumns = [
     "generation",
     "events",
     "eventBytes",
-    "guardian",
-    "dueCancel",
+    "above",
+    "slot",
+    "passesCancel",
     "backoffs",
     "isRetrying",
   ] as const),
@@ -225,7 +234,8 @@ export const workflowTables = builtInTables({
   agenda: table<AgendaItem>()({ key: ["token", "at", "order"] }),
   listeners: table<Listener>()({ key: ["token", "key"] }),
   signals: table<SignalRow>()({ key: ["token", "name", "order"] }),
-  children: table<Relative>()({ key: ["token", "relative"] }),
+  children: table<ChildSlot>()({ key: ["token", "slot"] }),
+  stubs: table<FamilyMember>()({ key: "token" }),
   waiters: table<WaitingRun>()({ key: ["token", "relative", "key"] }),
   failedSteps: table<FailedStepRow>()({ key: ["token", "order"] }),
   events: withColumns(table<EventBatch>()({ key: ["token", "end"] }), [
@@ -267,5 +277,5 @@ export const workflowTables = builtInTables({
 export type WorkflowTables = TablesOf<typeof workflowTables>;
 
 export type WorkflowContext = BuiltInContext<
-  "alarm" | "checkLease" | "refill" | "resumePaused" | "cancel" | "retryChild" | "dropEvents"
+  "alarm" | "checkLease" | "refill" | "resumePaused" | "cancelChildren" | "retryChild" | "dropEvents"
 >;

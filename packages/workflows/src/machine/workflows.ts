@@ -8,7 +8,7 @@ import {
   type WorkerReport,
 } from "@synod/jobs/internal";
 import { defineBuiltIn, notFound, pageByName, requireText, requireWhole } from "@synod/machines/internal";
-import { cancel } from "./cancel.ts";
+import { cancel, cancelChildren } from "./cancel.ts";
 import { adopt, alertsFor, join, resumePaused } from "./deploys.ts";
 import { dropEvents, events } from "./events.ts";
 import type { RunName, StepOutcome } from "./history.ts";
@@ -50,6 +50,7 @@ export const workflows = defineBuiltIn(import.meta, {
     alarm: Runs.command((runs, workflow: string) => runs.lineOf(workflow).ring()),
     checkLease: Runs.command((runs, name: LeaseName) => checkLease(runs.leases, name, (queue) => runs.lineOf(queue))),
     resumePaused: Runs.command(resumePaused),
+    cancelChildren: Runs.command(cancelChildren),
     retryChild: Runs.command(retryChild),
     refill: Runs.command(({ limiters }, _: undefined) => limiters.refill()),
     grant: Runs.command(({ limiters }, names: readonly TicketName[]) => names.forEach((name) => limiters.grant(name))),

@@ -1,7 +1,7 @@
 /** Converts the workflows of versions 1 and 2: first all runs, then the links from parents to children, and last the timers. */
 import { setFirstAlarm } from "@synod/jobs/internal";
 import type { Conversion, ConversionStep, EarlierTimer } from "@synod/machines/internal";
-import { knownRunOf } from "../machine/family.ts";
+import { addChild } from "../machine/family.ts";
 import { partsOfKey, type RunName } from "../machine/history.ts";
 import type { WorkflowTables } from "../machine/tables.ts";
 import { inVersion2, type EarlierRun, type EarlierWorkflow, type EarlierWorkflows } from "./earlier-runs.ts";
@@ -63,19 +63,18 @@ function* childrenOf(run: Pick<EarlierRun, "open" | "failure" | "cancel">): Gene
 
 /** Another run may have the id of the child by now. */
 function link(
-  { runs, children }: WorkflowTables,
+  tables: WorkflowTables,
   name: RunName,
   { workflow, id, startedAt }: Child,
   startedBy: string | undefined,
 ): void {
-  const parent = runs.get([name.workflow, name.id]);
-  const child = runs.get([workflow, id]);
-  if (parent === undefined || child === undefined || children.get([parent.token, child.token]) !== undefined) return;
+  const parent = tables.runs.get([name.workflow, name.id]);
+  const child = tables.runs.get([workflow, id]);
+  if (parent === undefined || child === undefined || child.parent !== undefined || child.token === parent.token) return;
   if (startedBy === undefined ? child.startedAt !== startedAt : startedBy !== parent.token) return;
-  runs.put({ ...child, parent: knownRunOf(parent) });
-  if (child.state === "completed" || child.state === "cancelled") return;
-  children.insert({ token: parent.token, relative: child.token, workflow, id });
-  runs.put({ ...parent, children: (parent.children ?? 0) + 1 });
+  const linked = [{ ...parent }, { ...child }] as const;
+  addChild(tables, ...linked);
+  for (const run of linked) tables.runs.put(run);
 }
 
 /** The times of the other timers are in the rows of their runs. A run whose job was a dead letter waits for an instance again. */
