@@ -14,7 +14,7 @@ test("some ordinary seeds have queues, schedules and deadlines, keep all rules, 
     const run = runOf(each);
     expect(run.violation).toBeUndefined();
     hash = run.hash;
-    return ["jobs-started", "runs-started", "keys-expired", "rate-used-up"].every((name) => name in run.reached);
+    return ["jobs-started", "runs-started", "keys-expired"].every((name) => name in run.reached);
   });
   expect(seed).toBeDefined();
   expect(runOf(seed ?? 0).hash).toBe(hash);

@@ -118,7 +118,7 @@ test.each([
     }),
     found: /runs again|has passed on/,
     // Few seeds have a report that comes after another instance has gone on.
-    skipped: 69,
+    skipped: 35,
   },
   {
     mistake: "a run does not stay on its instance after the lease has expired",
@@ -130,7 +130,7 @@ test.each([
       },
     }),
     found: /runs again on its instance/,
-    skipped: 70,
+    skipped: 17,
   },
   {
     mistake: "a cancel runs no clean-up",

@@ -9,6 +9,11 @@ type EventPage = AnswerOf<(typeof workflows)["queries"]["events"]>;
 /** The value of a call of a step, and 0 at its beginning or 1 at its end. */
 export type Emitted = readonly [call: string, number: number];
 
+/** The steps of every third run emit. That doubles their reports. */
+export function emits(id: string): boolean {
+  return /^run-\d+$/.test(id) && Number(id.slice(4)) % 3 === 1;
+}
+
 /** Returns the first mistake, as the rest of a sentence about the run. */
 export function mistakeInEvents(id: string, { batches }: EventPage, trail: Trail): string | undefined {
   const last = new Map<string, Emitted>();

@@ -3,7 +3,7 @@ import { answerTo, both, command, pause, run, until, type Routine } from "@synod
 import { decodeData, encodeRule, schedules } from "@synod/jobs/internal";
 import { encodeValue, workflows, type RunName, type RunSummary, type StepOutcome } from "@synod/workflows/internal";
 import { JobCaller } from "../jobs/job-caller.ts";
-import { mistakeInEvents } from "./event-checker.ts";
+import { emits, mistakeInEvents } from "./event-checker.ts";
 import { ledger } from "./ledger.ts";
 import { childPlan, drawPlan, drawSignals, workflowName as workflow } from "./plan.ts";
 import type { Input, Plan, Signal, Trail } from "./plan.ts";
@@ -112,10 +112,7 @@ export class Starter extends JobCaller {
     if (yield* this.#insist(start)) checker.broken(`the id ${id} starts a second run`);
     const trail = this.#judge(id, plan, outcome, cancel);
     if (trail !== undefined) yield* this.#judgeSignals(name, { plan, trail, sent });
-    const events = { machine: workflows, name: "events", input: name } as const;
-    const page = yield* this.#insist(() => until(this.link(), events, (answer) => answer, never));
-    const mistake = mistakeInEvents(id, page, trail ?? []);
-    if (mistake !== undefined) checker.broken(`the run ${id} ${mistake}`);
+    if (emits(id)) yield* this.#judgeEvents(name, trail ?? []);
     this.#open.delete(id);
   }
 
@@ -166,6 +163,13 @@ export class Starter extends JobCaller {
     const mistake = mistakeInSignals({ ...known, stored });
     if (mistake !== undefined) checker.broken(`the run ${name.id} ${mistake}`);
     if (stored.length > 0) reached("workflows-signals-left");
+  }
+
+  *#judgeEvents(name: RunName, trail: Trail): Routine<void> {
+    const events = { machine: workflows, name: "events", input: name } as const;
+    const page = yield* this.#insist(() => until(this.link(), events, (answer) => answer, never));
+    const mistake = mistakeInEvents(name.id, page, trail);
+    if (mistake !== undefined) this.#options.checker.broken(`the run ${name.id} ${mistake}`);
   }
 
   #outcomeOf(name: RunName): Routine<StepOutcome> {

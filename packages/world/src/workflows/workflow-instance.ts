@@ -11,7 +11,7 @@ import { JobCaller, type JobCallerOptions } from "../jobs/job-caller.ts";
 import { Connection } from "./connection.ts";
 import type { Deploys, Stamped } from "./deploys.ts";
 import { Errand, type Service, type StepCall } from "./errand.ts";
-import type { Emitted } from "./event-checker.ts";
+import { emits, type Emitted } from "./event-checker.ts";
 import { OwnStarts } from "./own-starts.ts";
 import { workflowName, type Input } from "./plan.ts";
 import type { Success, WorkflowChecker } from "./workflow-checker.ts";
@@ -212,7 +212,7 @@ export class WorkflowInstance extends JobCaller {
     const isUnderWay = (): boolean =>
       !(hasEnded || process.isOver || signal.aborted || isTaken() || checker.isCutShort(id));
     if (!checker.isCutShort(id)) limits.begins({ name: value, flow, beganAt, isUnderWay });
-    void emit([value, 0] satisfies Emitted);
+    if (emits(id)) void emit([value, 0] satisfies Emitted);
     if (!fails) {
       const success: Success = {
         label,
@@ -233,7 +233,7 @@ export class WorkflowInstance extends JobCaller {
     return new Promise((resolve, reject) => {
       this.after(durationMs, () => {
         hasEnded = true;
-        void emit([value, 1] satisfies Emitted);
+        if (emits(id)) void emit([value, 1] satisfies Emitted);
         if (fails) reject(new Error(value));
         else resolve(value);
       });
