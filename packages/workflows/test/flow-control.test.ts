@@ -30,7 +30,8 @@ async function leftRows(cluster: ReturnType<typeof testCluster>) {
 describe("jobs", () => {
   test("a tenant's backlog occupies no worker, and a higher priority goes first", async () => {
     await using cluster = testCluster();
-    const [queue, work] = [cluster.queue<string>("pages"), gates()];
+    const queue = cluster.queue<string>("pages");
+    const work = gates();
     const add = (id: string, key: string, priority = 0) =>
       queue.add(id, { id, concurrency: { key, max: 2 }, priority });
     await Promise.all(Array.from({ length: 1000 }, (_, at) => add(`a${at}`, "a")));
@@ -49,7 +50,8 @@ describe("jobs", () => {
 
   test("a priority sorts ready jobs, but not those with one key", async () => {
     await using cluster = testCluster();
-    const [queue, order] = [cluster.queue<string>("mails"), [] as string[]];
+    const queue = cluster.queue<string>("mails");
+    const order: string[] = [];
     await queue.add("low", { priority: -1 });
     await queue.add("first", { key: "ada" });
     await queue.add("second", { key: "ada", priority: -2 });
@@ -62,7 +64,9 @@ describe("jobs", () => {
 
   test("a rate counts each attempt from its beginning, however long the job has waited for a worker", async () => {
     await using cluster = testCluster();
-    const [queue, times, begin] = [cluster.queue<number>("calls"), [] as number[], cluster.now];
+    const queue = cluster.queue<number>("calls");
+    const times: number[] = [];
+    const begin = cluster.now;
     for (let at = 0; at < 4; at++) await queue.add(at, { rate: { key: "ocr", max: 2, perMs: 1000 }, backoffMs: 0 });
     await cluster.advance(5000);
     const work = gates();
@@ -79,7 +83,9 @@ describe("jobs", () => {
 
   test("a backoff, a dead letter and a removal give the permit to the next job, also of another queue", async () => {
     await using cluster = testCluster();
-    const [first, second, work] = [cluster.queue<string>("first"), cluster.queue<string>("second"), gates()];
+    const first = cluster.queue<string>("first");
+    const second = cluster.queue<string>("second");
+    const work = gates();
     for (const queue of [first, second]) queue.work(({ data }) => work.enter(data), { concurrency: 5, ...quiet });
     await first.add("a", { id: "a", attempts: 2, ...one });
     await second.add("removed", { id: "removed", ...one });
@@ -96,7 +102,8 @@ describe("jobs", () => {
 
   test("the latest max holds for the backlog, also if it frees more than one command can", async () => {
     await using cluster = testCluster();
-    const [queue, work] = [cluster.queue<string>("pages"), gates()];
+    const queue = cluster.queue<string>("pages");
+    const work = gates();
     queue.work(({ data }) => work.enter(data), { concurrency: 2000 });
     await Promise.all(Array.from({ length: 1200 }, (_, at) => queue.add(String(at), one)));
     await queue.add("last", { concurrency: { key: "acme", max: 1100 } });
@@ -124,7 +131,8 @@ describe("jobs", () => {
 describe("steps", () => {
   test("share a limit with jobs, wait without an instance, and say for what", async () => {
     await using cluster = testCluster();
-    const [queue, work] = [cluster.queue<string>("jobs"), gates()];
+    const queue = cluster.queue<string>("jobs");
+    const work = gates();
     const read = (run: { id: string }) => () => work.enter(run.id);
     const runs = cluster.workflow("runs", (run) => run.step("read", read(run), one), { concurrency: 1 });
     queue.work(({ data }) => work.enter(data), { concurrency: 5 });
@@ -149,9 +157,11 @@ describe("steps", () => {
 
   test("of one run keep both limits, and each attempt counts", async () => {
     await using cluster = testCluster();
-    const [times, begin] = [[] as number[], cluster.now];
+    const times: number[] = [];
+    const begin = cluster.now;
     const options = { concurrency: { key: "acme", max: 2 }, rate: { key: "ocr", max: 3, perMs: 1000 }, backoffMs: 0 };
-    let [active, most] = [0, 0];
+    let active = 0;
+    let most = 0;
     const read = async (page: number, attempt: number) => {
       times.push(cluster.now - begin);
       most = Math.max(most, ++active);
@@ -247,7 +257,9 @@ describe("runs", () => {
 
   test("count once for a rate, when their first step has begun", async () => {
     await using cluster = testCluster();
-    const [times, begin, work] = [[] as number[], cluster.now, gates()];
+    const times: number[] = [];
+    const begin = cluster.now;
+    const work = gates();
     const runs = cluster.workflow("runs", async (run) => {
       await run.step("first", () => (times.push(cluster.now - begin), work.enter(run.id)));
       await run.sleep(1);

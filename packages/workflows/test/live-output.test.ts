@@ -70,7 +70,8 @@ describe("events", () => {
       await run.step("answer", answer, { backoffMs: 0 });
       await run.waitFor("never");
     });
-    const [{ id }, left] = [await chat.start(), new AbortController()];
+    const { id } = await chat.start();
+    const left = new AbortController();
     const reading = Array.fromAsync(chat.events(id, { signal: left.signal }));
     await cluster.advance(0);
     left.abort();
@@ -149,9 +150,9 @@ describe("until", () => {
     await cluster.advance(0);
     await chat.signal(id, "stop");
     await cluster.advance(waitMs);
-    const { steps, ...run } = (await chat.get(id))!;
+    const run = await chat.get(id);
     expect(run).toMatchObject({ result: [result, "whole"], signals: [] });
-    expect(steps.map(({ signal }) => signal)).toEqual(["stop", undefined, undefined]);
+    expect(run?.steps.map(({ signal }) => signal)).toEqual(["stop", undefined, undefined]);
     expect(attempts).toBe(1);
   });
 
