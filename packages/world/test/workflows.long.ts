@@ -10,7 +10,8 @@ const calm = { nodes: 1, seconds: 4, faults: ["none"] };
 
 test("workflows keep all rules under the usual faults, and reach each situation", async () => {
   const missing = new Set(Object.keys(workflowSituations));
-  for (const seed of seeds) {
+  // The first five are enough, until a change shifts the seeds.
+  for (const seed of new Set([1, 2, 7, 12, 18, ...seeds])) {
     // Runs without faults of the cluster reach the situations sooner.
     const run = await simulateWorkflows(seed <= 2 ? { seed } : { ...calm, seed }, setImmediate);
     expect(run.violation, `seed ${seed}`).toBeUndefined();
