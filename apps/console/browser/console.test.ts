@@ -93,7 +93,6 @@ test.concurrent("a run is cancelled by keyboard, and only after the confirmation
   await page.keyboard.press("Enter");
   await see("The cancel was sent.");
   await until(async () => (await shop.post("/status/bob")) === "cancelled");
-  await page.getByText("The cancel was sent.").waitFor({ state: "detached" });
 });
 
 test.concurrent("a run that no instance works on is cancelled by force, and removed", async () => {
@@ -112,6 +111,7 @@ test.concurrent("a run that no instance works on is cancelled by force, and remo
   await press("Remove the run");
   await see("The workflow has no run with this id");
   expect(await orphans.get("cy")).toBeUndefined();
+  await page.getByText("The run was removed.").waitFor({ state: "detached" });
 });
 
 test.concurrent("keys come in pages with addresses, and updates move neither the focus nor the page", async () => {

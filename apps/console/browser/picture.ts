@@ -5,7 +5,7 @@ import { openShop, root } from "./shop.ts";
 let charges = 0;
 const shop = await openShop((path) => (path.startsWith("/charge") && ++charges > 2 ? 200 : 503));
 try {
-  const page = await shop.browser.newPage({ viewport: { width: 1000, height: 620 } });
+  const page = await shop.browser.newPage({ viewport: { width: 1000, height: 682 } });
   await page.goto(shop.link);
   await shop.post("/order/order-1042/12");
   await page.goto(shop.link.replace(/#.*/, "#run?workflow=checkout&id=order-1042"));

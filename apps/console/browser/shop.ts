@@ -21,7 +21,7 @@ export async function openShop(statusOf: (path: string) => number, service = "ex
   const peer = `127.0.0.1:${peerPort}`;
   const secret = randomUUID();
   const readerToken = randomUUID();
-  const provider = createServer(({ url = "/" }, response) => response.writeHead(statusOf(url)).end());
+  const provider = createServer(({ url = "/" }, response) => response.writeHead(statusOf(url)).end("accepted"));
   provider.listen(providerPort, "127.0.0.1");
 
   const children: ChildProcess[] = [];

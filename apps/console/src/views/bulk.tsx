@@ -76,7 +76,8 @@ function questionOf(
     isDestructive: action !== "retry",
     fields: (
       <p class="quiet">
-        These are {describe(filter)}, as of {showTime(Date.now())}. Later ones are left alone.
+        These are {describe(filter)}, as of {showTime(Date.now())}. It acts on exactly these, also if their states
+        change meanwhile.
       </p>
     ),
     async perform() {
@@ -129,7 +130,7 @@ function Progress({
       <div class="summary">
         <Facts
           facts={{
-            State: <Badge state={state} />,
+            "This action": <Badge state={state} />,
             [verbs[action].done]: showCount(done),
             "Not in a state for it": skipped === 0 ? undefined : showCount(skipped),
             Refused: refused === 0 ? undefined : showCount(refused),

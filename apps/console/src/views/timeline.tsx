@@ -39,6 +39,7 @@ export function Timeline({ name: runName, run }: { readonly name: RunName; reado
             )}
             {result !== undefined && (
               <p class="why">
+                <span class="quiet">{kind === "signal" ? "Value" : "Result"}: </span>
                 <ValueLine
                   line={result}
                   link={linkTo("run-value", { ...runName, name, step: String(run.earlier + at), begins: result.text })}

@@ -48,7 +48,7 @@ export function Workflows({ parameters }: { readonly parameters: Parameters }): 
             {rows.some(({ retrying, unserved }) => retrying + unserved > 0) && (
               <p class="quiet">
                 A retrying run waits for the next attempt of a step that has failed, and an unserved one for an
-                instance. Both also count for their states.
+                instance. They also count in another column.
               </p>
             )}
             <Pages next={next} />
@@ -107,18 +107,31 @@ export function Runs({ parameters }: { readonly parameters: Parameters }): JSX.E
 
 function RunTable({ rows, list }: { readonly rows: readonly RunSummary[]; readonly list: Parameters }): JSX.Element {
   const { workflow = "", state = "", tags } = list;
-  const hasTags = rows.some((run) => Object.keys(run.tags).length > 0);
   const mayTry = mayWrite.value && rows.some(({ backoff }) => backoff !== undefined);
   return (
     <Table<RunSummary>
       rows={rows}
       keyOf={({ id }) => id}
       columns={{
-        Run: ({ id }) => <a href={linkTo("run", { workflow, id })}>{id}</a>,
+        Run: (run) => (
+          <>
+            <a href={linkTo("run", { workflow, id: run.id })}>{run.id}</a>
+            <div>
+              <TagLinks tags={run.tags} list={list} />
+            </div>
+          </>
+        ),
         State: (run) => <Badge state={standingOfRun(run)} />,
-        Started: ({ startedAt }) => <span class="time">{showTime(startedAt)}</span>,
-        Duration: ({ startedAt, endedAt = Date.now() }) => showDuration(endedAt - startedAt),
-        ...(hasTags && { Tags: (run) => <TagLinks tags={run.tags} list={list} /> }),
+        Started: ({ startedAt, endedAt }) => (
+          <>
+            <p class="time">{showTime(startedAt)}</p>
+            <p class="quiet">
+              {endedAt === undefined
+                ? `${showDuration(Date.now() - startedAt)} ago`
+                : `took ${showDuration(endedAt - startedAt)}`}
+            </p>
+          </>
+        ),
         Error: ({ error, backoff }) => (
           <>
             {(backoff?.error ?? error) !== undefined && <p class="error">{backoff?.error ?? error}</p>}
