@@ -76,8 +76,8 @@ function questionOf(
     isDestructive: action !== "retry",
     fields: (
       <p class="quiet">
-        These are {describe(filter)}, as of {showTime(Date.now())}. It acts on exactly these, also if their states
-        change meanwhile.
+        These are {describe(filter)}, as of {showTime(Date.now())}. It acts on no others
+        {action === "retry" ? "" : ", and skips those that no longer match"}.
       </p>
     ),
     async perform() {

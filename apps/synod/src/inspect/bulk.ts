@@ -1,4 +1,4 @@
-/** Retries, cancels or removes many runs or jobs. An operator first sees their number, and then acts on exactly those. */
+/** Retries, cancels or removes many runs or jobs. An operator first sees their number, and then acts on no others. */
 import type { RemoteCluster } from "@synod/client";
 import type { JobListOptions } from "@synod/jobs/internal/worker";
 import type { RunListOptions } from "@synod/workflows/internal/worker";
@@ -12,7 +12,7 @@ export type BulkAction = "retry" | "cancel" | "force-cancel" | "remove";
 
 export interface BulkOutcome {
   readonly done: number;
-  /** Those that were not in a state for the action. */
+  /** Those that no longer match, or were not in a state for the action. */
   readonly skipped: number;
   readonly refused: number;
   readonly firstRefusal: string | undefined;
@@ -50,7 +50,10 @@ export async function applyToAll(
   action: BulkAction,
   { onProgress, ...call }: BulkOptions = {},
 ): Promise<BulkOutcome> {
-  const act = actionOf(cluster, filter, action, call);
+  const perform = actionOf(cluster, filter, action, call);
+  // The confirmation may have taken long. A dead letter that was retried meanwhile must not be removed, nor a recovered run cancelled.
+  const present = action === "retry" ? undefined : new Set(await matching(cluster, filter, call));
+  const act = async (id: string): Promise<boolean> => present?.has(id) !== false && perform(id);
   let outcome: BulkOutcome = { done: 0, skipped: 0, refused: 0, firstRefusal: undefined };
   for (let from = 0; from < ids.length; from += callsAtOnce) {
     const results = await Promise.allSettled(ids.slice(from, from + callsAtOnce).map(act));
