@@ -1,6 +1,6 @@
 /**
  * Searches seeds 1, 2, 3 ... for each bug of the museum, and writes the seed and the checker that finds it to
- * `packages/museum/src/found.json`, for the tests and the playground. The correct code must pass the same seeds.
+ * `packages/museum/src/found.json`, for the tests. The correct code must pass the same seeds.
  *
  *     npm run museum-seeds [NAME...]     all exhibits, which takes some minutes, or only these
  */

@@ -1,15 +1,13 @@
 import { join } from "node:path";
 import { defineConfig } from "vite";
 
-/**
- * Modules for Node behind interfaces that the simulator implements itself. They are in the bundle, but never called.
- */
+/** Modules for Node behind interfaces that the page implements itself. They are in the bundle, but never called. */
 const unused =
   /\/packages\/((storage|signatures)\/src\/[\w-]+|(actors|client|transports)\/src\/([\w-]+\/)?[\w-]+)\.ts"/;
 
-/** The replacement for a module of Node. */
+/** The replacement for a module that the page does without. */
 function inPlace(name: string): string {
-  return join(import.meta.dirname, "src", "world", `${name}.ts`);
+  return join(import.meta.dirname, "src", "shims", `${name}.ts`);
 }
 
 export default defineConfig(({ mode }) => ({
@@ -19,21 +17,18 @@ export default defineConfig(({ mode }) => ({
     conditions: ["@synod/source", "module", "browser", mode],
     // Hooks and signals work only with the same copy of Preact, even if an installation contains a second one.
     dedupe: ["preact"],
-    alias: {
-      "node:path": inPlace("path"),
-      "node:timers": inPlace("timers"),
-      "node:perf_hooks": inPlace("perf-hooks"),
-      "node:async_hooks": inPlace("async-hooks"),
-      "stubborn-fs": inPlace("stubborn-fs"),
-    },
+    alias: [
+      { find: /^node:(path|timers)$/, replacement: inPlace("$1") },
+      { find: "stubborn-fs", replacement: inPlace("stubborn-fs") },
+      { find: "node:perf_hooks", replacement: inPlace("perf-hooks") },
+      { find: /^@synod\/world(\/.*)?$/, replacement: inPlace("world") },
+    ],
   },
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
   build: {
     outDir: "dist/page",
     target: "es2023",
     modulePreload: false,
-    // In kB. The page needs its largest chunk at the start, so smaller chunks would not load sooner.
-    chunkSizeWarningLimit: 1000,
     rolldownOptions: {
       onLog(level, log, tell) {
         const isForNode = log.message.includes("externalized for browser compatibility");

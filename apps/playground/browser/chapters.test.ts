@@ -45,7 +45,7 @@ describe.each(screens)("on a screen of $width to $height, in $colorScheme colour
       ["read", ".ask .deed"],
       ["click", "Only W"],
       ["read", ".narration"],
-      ["see", /^acceptor 2, promised 2, accepted V, in both quorums/],
+      ["see", /^acceptor 2, promised 2, V in ballot 1, in both quorums/],
     );
     expect(invitation).toEqual(["Click a role or a message."]);
     expect(question).toEqual(["Client 2 has asked for W. What may proposer 2 propose now?"]);

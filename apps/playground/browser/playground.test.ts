@@ -106,39 +106,44 @@ function runTest(text: string): number | null {
   }
 }
 
-test("a known bug opens where it breaks its rule, by the same run as in Node", async () => {
+test("on a phone, an exhibit opens at its title, ends in its harm, offers no moves, and has a link for each step", async () => {
   const { page } = now;
-  // The program's manual quotes this run, and another test holds it to that.
-  const manual = readFileSync(join(root, "apps/synod/README.md"), "utf8");
-  const [, link = "", inNode] = /synod play (seed\S+only\S+)[^]*?\nhash (\w{16}), again with/.exec(manual) ?? [];
-  await open(link);
-  await page.getByText(/Rule broken after .*: P2c/).waitFor({ timeout: 60_000 });
-  // The values differ, and so do their names; each role has a state.
-  expect(await now.verdict()).toMatch(/proposes (\w) .* hold \1 in ballot \d+ .* (?!\1)\w in ballot \d+/);
-  await page.getByRole("button", { name: /^acceptor 3, promised \d+, accepted/ }).waitFor();
-  expect(await hash()).toBe(inNode);
-  // A second seed in the same tab replaces the first.
-  await page.evaluate("location.hash = 'seed/1'");
-  await page.getByText("No rule is broken.", { exact: true }).first().waitFor({ timeout: 60_000 });
-  expect(await page.getByRole("alert").count()).toBe(0);
-});
-
-test("the museum lists the exhibits, and each has its story and offers no moves", async () => {
-  const { page } = now;
-  await open("basic/no-failure");
-  await page.getByRole("link", { name: "Museum of bugs" }).click();
-  await page.getByRole("link", { name: "Half of the nodes counts as a majority" }).click();
-  await page.getByRole("heading", { name: "Half of the nodes counts as a majority" }).waitFor();
-  await page.getByText("Apache Geode").waitFor();
-  await now.press(/^acceptor 1/);
+  await page.setViewportSize({ width: 360, height: 760 });
+  await open("museum");
+  await page.getByRole("link", { name: /^Both phases use small quorums/ }).click();
+  expect(await now.isInSight(page.getByRole("heading", { name: /^Both phases/ }))).toBe(true);
+  await page.keyboard.press("End");
+  expect(await now.verdict()).toBe("Two values are chosen in slot 2, V and then W.");
+  expect(await told()).toContain("A quorum is 2 promises or 3 votes.");
+  expect(await page.locator(".way.pointed").count()).toBe(3);
+  const votes = page.locator(".acceptor em");
+  expect(await votes.evaluateAll((all) => all.map((each) => each.scrollWidth > each.clientWidth))).not.toContain(true);
+  await press(/^acceptor 3, promised 5, slot 2: W in ballot 5/);
   expect(await page.getByRole("dialog").getByRole("button").allInnerTexts()).toEqual(["Close"]);
+  await open("exhibit/lowest-value/at-32");
+  await page.getByText("The bug: Proposer 3 takes V").waitFor();
+  await press("Correct code");
+  await page.getByRole("button", { name: "Correct code", pressed: true }).waitFor();
+  await open("seed/1/exhibit-gap-skipped");
+  expect(await now.isInSight(page.getByText("npx synod museum gap-skipped"))).toBe(true);
 });
 
-test("the comparison of a chapter does not stay beside the next scenario", async () => {
-  await open("chapter/blocked");
+test("Why names the value that each learner knows", async () => {
+  await open("basic/old-value/5-lie-acceptor-2/more-120/at-14");
+  await press("Why");
+  expect(await now.page.locator(".why li:has(strong)").allInnerTexts()).toEqual(["V L1", "W L2"]);
+});
+
+test.each([
+  ["chapter/blocked", /^#basic.no-failure$/],
+  [
+    "two-phase/no-failure/3-crash-node-1/and/commit/no-failure/3-crash-node-1/more-120",
+    /^#basic.no-failure.and.commit.no-failure$/,
+  ],
+])("the next scenario after %s inherits neither moves nor a chapter's comparison", async (link, next) => {
+  await open(link);
   await now.page.getByRole("combobox", { name: "Scenario" }).selectOption("basic/no-failure");
-  await now.isLinked(/^#basic\/no-failure/);
-  expect(now.page.url()).not.toContain("/and/");
+  await now.isLinked(next);
 });
 
 test.each(["basic/no-failure/at-4", "byzantine/no-failure/at-2"])("each message of %s can be clicked", async (link) => {
@@ -219,7 +224,7 @@ test("the files of the browser keep what a log and a store of snapshots must kee
 test("the page is small, and fits a small screen", async () => {
   const { page } = now;
   const assets = join(import.meta.dirname, "../dist/page/assets");
-  // What is loaded when a seed is opened comes later.
+  // What is loaded when an exhibit is opened comes later.
   const first = readdirSync(assets).filter((name) => name.startsWith("index"));
   const sizes = first.map((name) => gzipSync(readFileSync(join(assets, name))).length);
   expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(250_000);

@@ -7,36 +7,40 @@ import { readLink, writeChapterLink, writeLink } from "@synod/stage/internal";
 import { batch, effect, signal } from "@preact/signals";
 import { beginPage } from "./chapter.ts";
 import { open, takeTurn } from "./actions.ts";
-import { openView, view } from "./views.tsx";
-import { board, other, place, play, recording, unit } from "./state.ts";
+import { museumLink, openView, view } from "./views.tsx";
+import { board, other, place, play, recording, unit, type Recording } from "./state.ts";
 
 /** The error in the opened link. */
 export const trouble = signal<string | undefined>(undefined);
 
-/** Whether the run of a seed or a small cluster is being computed. */
+/** Whether a recorded run is being loaded. */
 export const isRunning = signal(false);
 
-/**
- * Computes a run to its end, and shows the moment at which a rule is broken. The code for this is loaded only when it
- * is needed.
- */
 async function openRun(link: string): Promise<void> {
   isRunning.value = true;
   try {
-    const { record } = await import("./world/seeds.ts");
-    const recorded = record(link);
-    const { film } = recorded;
+    const { record } = await import("./recordings.ts");
+    const [, run = "", at] = /^#(.*?)(?:\/at-(\d{1,5}))?$/.exec(link) ?? [];
+    const recorded = record(run);
+    if (typeof recorded === "string") {
+      history.replaceState(null, "", `${museumLink}/${recorded}`);
+      return void openView(location.hash);
+    }
     // Between these two changes, the play on the board would have no recording.
     batch(() => {
       recording.value = recorded;
-      open({ play: film.play, at: film.moments.length - 1 });
+      open({ play: recorded.film.play, at: at === undefined ? usualUnitOf(recorded) : Number(at) });
     });
+    scrollTo(0, 0);
   } catch (failure) {
     trouble.value = failure instanceof Error ? failure.message : String(failure);
   } finally {
     isRunning.value = false;
   }
 }
+
+/** A script opens at its beginning, and an exploration where the rule is broken. */
+const usualUnitOf = ({ pointed, film }: Recording): number => (pointed === undefined ? (film.steps.at(-1) ?? 0) : 0);
 
 /**
  * Opens the link in the address in one batch. Otherwise, the first change on the page would overwrite the address
@@ -46,10 +50,12 @@ const openAddress = (): void => batch(openNamed);
 
 function openNamed(): void {
   trouble.value = undefined;
+  // The list of exhibits is long, and the next page must not open where it was left.
+  if (view.value !== undefined) scrollTo(0, 0);
   if (openView(location.hash)) return;
   if (location.hash.length < 2) return beginPage();
   try {
-    if (/^#(seed|explored)\//.test(location.hash)) return void openRun(decodeURIComponent(location.hash));
+    if (/^#(exhibit|seed|explored)\//.test(location.hash)) return void openRun(decodeURIComponent(location.hash));
     open(readLink(decodeURIComponent(location.hash)));
   } catch (failure) {
     trouble.value = failure instanceof Error ? failure.message : String(failure);
@@ -70,7 +76,9 @@ export function addressOfNow(): string {
 /** The link to the current step. */
 export function linkOfNow(): string {
   if (place.value !== undefined) return writeChapterLink(place.value, unit.value);
-  return board.recorded.value ?? writeLink({ play: play.value, at: unit.value, beside: other.value?.play.value });
+  const run = board.recorded.value;
+  if (run !== undefined) return unit.value === usualUnitOf(run) ? run.link : `${run.link}/at-${unit.value}`;
+  return writeLink({ play: play.value, at: unit.value, beside: other.value?.play.value });
 }
 
 /**
@@ -117,6 +125,8 @@ export function followAddress(): void {
     isReading = false;
   });
   effect(() => {
+    // A view is left by a link, also by one to the address that was written last.
+    if (view.value !== undefined) written = location.hash;
     if (view.value !== undefined || isRunning.value) return;
     const hash = `#${linkOfNow()}`;
     const turn = takeTurn();

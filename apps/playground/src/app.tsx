@@ -12,8 +12,9 @@ import { Narration, Onward } from "./narration.tsx";
 import { Picture } from "./picture.tsx";
 import { Sequence } from "./sequence.tsx";
 import { Split } from "./split.tsx";
+import { Story } from "./story.tsx";
 import { Share } from "./share.tsx";
-import { board, boards, end, other, play, recording } from "./state.ts";
+import { board, boards, end, other, play } from "./state.ts";
 import { VerdictLine } from "./verdict.tsx";
 import { clusterLink, museumLink, view, ViewPage } from "./views.tsx";
 import { Why } from "./why.tsx";
@@ -52,6 +53,7 @@ function Theatre() {
             <Picture board={board} />
             <Narration board={board} />
             {!isCompared && <Onward />}
+            {exhibit.value !== undefined && <Story exhibit={exhibit.value} />}
           </div>
         ))}
         {isCompared && <Onward />}
@@ -67,8 +69,9 @@ function Theatre() {
 function Header() {
   const recorded = board.recorded.value;
   const isChapter = opened.value !== undefined;
-  // Only a scenario that the user has chosen for comparison stays beside the next one.
-  const kept = isChapter || prepared.value !== undefined ? undefined : other.value?.play.value;
+  // Only a scenario that the user has chosen for comparison stays beside the next one, and without its moves.
+  const beside = isChapter || prepared.value !== undefined ? undefined : other.value?.play.value;
+  const kept = beside && { ...beside, moves: [], more: 0 };
   return (
     <header>
       <h1>
@@ -91,7 +94,7 @@ function Header() {
         <ScenarioChoice
           label="Scenario"
           value={!isChapter && recorded === undefined ? play.value : undefined}
-          none={recorded ?? (isChapter ? "all scenarios …" : undefined)}
+          none={isChapter || recorded !== undefined ? "all scenarios …" : undefined}
           choose={(chosen) => chosen && open({ ...chosen, beside: chosen.beside ?? kept })}
         >
           <optgroup label="side by side">
@@ -131,7 +134,7 @@ const prepared = computed(() => {
   return comparisons.find(([link]) => link === links.join("/and/"))?.[1];
 });
 
-const exhibit = computed(() => (board.recorded.value === undefined ? undefined : recording.value?.exhibit));
+const exhibit = computed(() => board.recorded.value?.exhibit);
 
 /** The title of a scenario says what happens in it, which moves may have changed. */
 const scenarioTitle = computed(() =>
@@ -148,17 +151,22 @@ export function followTopic(): void {
   effect(() => void (document.title = `${view.value?.name ?? topic.value} – Synod playground`));
 }
 
-/** The topic, with the story of an exhibit or the parts of a chapter. */
+/** The topic, with the two runs of a script or the parts of a chapter. */
 function Title() {
   const now = opened.value;
-  if (exhibit.value !== undefined) {
-    const { title, story, source } = exhibit.value;
+  const run = board.recorded.value;
+  if (run?.pointed !== undefined) {
+    const link = run.link.replace(/\/correct$/, "");
     return (
       <div class="question">
-        <h2>{title}</h2>
-        <p class="intro story">
-          {story} <cite>{source}</cite>
-        </p>
+        <h2>{topic}</h2>
+        <div class="parts" role="group" aria-label="The code that runs">
+          {Object.entries({ "With the bug": link, "Correct code": `${link}/correct` }).map(([title, each]) => (
+            <button key={each} type="button" aria-pressed={run.link === each} onClick={() => (location.hash = each)}>
+              {title}
+            </button>
+          ))}
+        </div>
       </div>
     );
   }
@@ -210,7 +218,7 @@ function Panel() {
           </button>
         ))}
       </div>
-      <Shown />
+      <Shown key={board.shown.value.hash} />
     </aside>
   );
 }

@@ -1,5 +1,5 @@
 /** Describes the present event in a sentence, with its reason. */
-import { quorumsAt, type Quorums } from "@synod/stage";
+import { quorumsAt, type Quorums, type QuorumSizes } from "@synod/stage";
 import { Ask } from "./ask.tsx";
 import { asked, opened, openChapter } from "./chapter.ts";
 import { canUndo, undo } from "./actions.ts";
@@ -9,7 +9,8 @@ import { tellNotes } from "./words.ts";
 const mostTold = 3;
 
 export function Narration({ board }: { readonly board: Board }) {
-  const { messages, summary, breach, isExcerpt, title } = board.shown.value;
+  const { messages, summary, breach, quorums: sizes } = board.shown.value;
+  const { mistake } = board.recorded.value ?? {};
   const steps = board.steps.value;
   const at = lastStep(steps);
   const all = board.told.value.get(at) ?? [];
@@ -38,22 +39,24 @@ export function Narration({ board }: { readonly board: Board }) {
             )}
           </p>
         ))}
+        {mistake?.at === at && <p class="deed note">The bug: {mistake.text}</p>}
         {isAlone && <Ask />}
-        {quorums !== undefined && <Conclusion quorums={quorums} isNew={isConcluding && !isAsking} />}
+        {isOver && mistake !== undefined && <p class="deed">{summary}</p>}
+        {quorums && sizes && <Conclusion quorums={quorums} sizes={sizes} isNew={isConcluding && !isAsking} />}
         {isOver && (breach === undefined || !isAlone) && (opened.value === undefined || !isAlone) && (
           <p class="deed">{summary}</p>
         )}
         {messages.length === 0 && <p>Nothing is sent.</p>}
       </div>
-      {isExcerpt && <p class="reason">{title}. Not all of them may have arrived.</p>}
     </section>
   );
 }
 
 /** The conclusion from the outlined quorums, with the meaning of their colours. */
-function Conclusion({ quorums, isNew }: { readonly quorums: Quorums; readonly isNew: boolean }) {
+function Conclusion({ quorums, sizes, isNew }: { quorums: Quorums; sizes: QuorumSizes; isNew: boolean }) {
   const { promises, accepted, shared, conclusion } = quorums;
-  if (promises === undefined && accepted.length === 0) return null;
+  const { phase1, phase2, fast } = sizes;
+  const size = phase1 === phase2 ? `${phase1} acceptors` : `${phase1} promises or ${phase2} votes`;
   return (
     <div class="conclusion">
       <p class="legend">
@@ -64,6 +67,8 @@ function Conclusion({ quorums, isNew }: { readonly quorums: Quorums; readonly is
           </span>
         ))}
         {shared.length > 0 && <span class="shared">in both quorums</span>}
+        A quorum is {size}
+        {fast !== undefined && `, in a fast ballot ${fast}`}.
       </p>
       {isNew && <p>{conclusion}</p>}
     </div>

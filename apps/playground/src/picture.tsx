@@ -105,8 +105,10 @@ function Role({ name, board, layout, isInviting }: Drawn & { readonly name: stri
   const marks = marksOf(film, name, seen, unit.value);
   const quorums = board.quorums.value;
   const isShared = quorums?.shared.includes(name) === true;
+  // A value without a ring has no colour of its own.
   const colourOf = (value: string | undefined): number =>
     quorums?.accepted.findIndex((each) => each.value === value) ?? 0;
+  const markLetters = (width * (layout.isNarrow ? 1.25 : 1.75)) / (letter * em);
   const told = marks.map(({ text }) => text);
   return (
     <button
@@ -122,8 +124,11 @@ function Role({ name, board, layout, isInviting }: Drawn & { readonly name: stri
       <strong style={nameStyle}>{title}</strong>
       <span>{stateOf(name, seen, card.width < longState * em, layout.isTiny)}</span>
       {marks.slice(0, 1).map(({ text, short = text, value, tone, isVolatile }) => (
-        <em key={text} class={`${tone} value-${colourOf(value)} ${isVolatile === true ? "volatile" : ""}`}>
-          {layout.isNarrow || layout.isTiny ? short.replace(/^accepted /, "") : short}
+        <em
+          key={text}
+          class={`${tone === "value" ? `value-${colourOf(value)}` : tone} ${isVolatile === true ? "volatile" : ""}`}
+        >
+          {[text, text.replace(/^slot \d+: /, "")].find(({ length }) => length <= markLetters) ?? short}
         </em>
       ))}
     </button>
@@ -141,6 +146,9 @@ function Background({ board, layout }: Drawn) {
   const { promises } = quorums ?? {};
   return (
     <svg class="ground" width={layout.width} height={layout.height} aria-hidden="true">
+      <marker id="arrow" viewBox="0 0 10 10" refX="9" refY="5" markerWidth="5" markerHeight="5" orient="auto">
+        <polygon points="0,0 10,5 0,10" />
+      </marker>
       {bands.map((band) => (
         <rect key={`${band.x} ${band.y}`} class="band" rx={layout.em} {...band} />
       ))}
@@ -160,11 +168,8 @@ function Background({ board, layout }: Drawn) {
       {messagesUnderWay(film, unit.value).map((index) => {
         const message = film.messages[index];
         const way = message && wayOf(layout, message.from, message.to);
-        return (
-          way && (
-            <path key={index} class={`way ${phaseOf(message)} ${message.lost ?? ""}`} pathLength={1} d={pathOf(way)} />
-          )
-        );
+        const kind = board.recorded.value?.pointed?.has(index) === true ? "pointed" : (message?.lost ?? "");
+        return way && <path key={index} class={`way ${phaseOf(message)} ${kind}`} pathLength={1} d={pathOf(way)} />;
       })}
     </svg>
   );

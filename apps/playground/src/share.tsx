@@ -10,7 +10,8 @@ const copied = signal("");
 
 export function Share() {
   const film = shown.value;
-  const recorded = board.recorded.value;
+  const recorded = board.recorded.value?.link;
+  const link = recorded ?? writeLink({ play: play.value, at: 0 });
   const address = addressOfNow();
   const name = `${film.play.protocol}-${film.play.scenario}`;
   return (
@@ -20,18 +21,17 @@ export function Share() {
         label="To show it in your own page"
         text={`<iframe src="${address}" title="Synod playground" width="100%" height="640" allow="clipboard-write"></iframe>`}
       />
-      <Copied
-        label="To run it in a terminal, with the same hash"
-        text={`npx synod replay ${recorded ?? writeLink({ play: play.value, at: 0 })}`}
-      />
+      <Copied label="To run it in a terminal, with the same hash" text={`npx synod replay ${link}`} />
       <p>
         hash <code class="hash">{film.hash}</code>
       </p>
       <div class="acts">
-        <button type="button" onClick={() => save(`${name}.test.mjs`, "text/javascript", testOf(film, recorded))}>
-          As a test
-        </button>
-        <button type="button" onClick={() => save(`${name}.jsonl`, "application/jsonl", linesOf(film))}>
+        {recorded === undefined && (
+          <button type="button" onClick={() => save(`${name}.test.mjs`, "text/javascript", testOf(film))}>
+            As a test
+          </button>
+        )}
+        <button type="button" onClick={() => save(`${name}.jsonl`, "application/jsonl", linesOf(film, link))}>
           As JSON lines
         </button>
         <button type="button" onClick={() => save(`${name}.svg`, "image/svg+xml", drawingOf(film))}>

@@ -3,6 +3,7 @@
  * it.
  */
 import type { Exhibit } from "@synod/museum";
+import type { ScriptedRun } from "@synod/museum/internal/pictures";
 import { film, newsIn, quorumsAt, tell, type Film, type Linked, type Play, type Quorums } from "@synod/stage/internal";
 import { computed, signal, type ReadonlySignal, type Signal } from "@preact/signals";
 
@@ -17,12 +18,12 @@ export interface Board {
   readonly news: ReadonlySignal<ReadonlySet<number>>;
   /** The times at which messages leave or something happens to a role, and the time when all messages have arrived. */
   readonly steps: ReadonlySignal<readonly number[]>;
-  /** The link of a recorded run, which cannot be changed; undefined for a play. */
-  readonly recorded: ReadonlySignal<string | undefined>;
+  /** A recorded run, which cannot be changed; undefined for a play. */
+  readonly recorded: ReadonlySignal<Recording | undefined>;
 }
 
-/** A run that was computed from a seed, with its link. */
-export interface Recording {
+/** The script of an exhibit, or the steps of an exploration. */
+export interface Recording extends Partial<ScriptedRun> {
   readonly link: string;
   readonly film: Film;
   /** The known bug that its roles have. */
@@ -34,10 +35,10 @@ export const recording = signal<Recording | undefined>(undefined);
 
 export function newBoard(first: Play): Board {
   const play = signal(first);
-  const shown = computed(() => (recording.value?.film.play === play.value ? recording.value.film : film(play.value)));
+  const recorded = computed(() => (recording.value?.film.play === play.value ? recording.value : undefined));
+  const shown = computed(() => recorded.value?.film ?? film(play.value));
   return {
-    ...{ play, shown },
-    recorded: computed(() => (recording.value?.film.play === play.value ? recording.value.link : undefined)),
+    ...{ play, shown, recorded },
     told: computed(() => tell(shown.value.messages, shown.value.play.protocol, shown.value)),
     news: computed(() => newsIn(shown.value.messages)),
     quorums: computed(() => quorumsAt(shown.value, unit.value)),
@@ -63,13 +64,9 @@ export const time = signal(0);
 export const atRest = 0.5;
 
 /** The steps of all boards. */
-export const steps = computed<readonly number[]>(() => {
-  return inOrder(boards.value.flatMap((each) => each.steps.value));
-});
-
-function inOrder(times: readonly number[]): readonly number[] {
-  return [...new Set(times)].sort((one, another) => one - another);
-}
+export const steps = computed<readonly number[]>(() =>
+  [...new Set(boards.value.flatMap((each) => each.steps.value))].sort((one, another) => one - another),
+);
 export const lastUnit = computed(() => steps.value.at(-1) ?? 0);
 export const end = computed(() => lastUnit.value + atRest);
 /** The current unit of time. The page shows the state at its end. */

@@ -3,10 +3,7 @@ import { verdictAt } from "@synod/stage";
 import { unit, type Board } from "./state.ts";
 
 export function VerdictLine({ board }: { readonly board: Board }) {
-  const film = board.shown.value;
-  // A recorded run is over. It was opened because it breaks a rule, so that is always shown.
-  const at = board.recorded.value === undefined ? unit.value : film.moments.length;
-  const { tone, text } = verdictAt(film, at);
+  const { tone, text } = verdictAt(board.shown.value, unit.value);
   return (
     <p class={`verdict ${tone}`} role="status" aria-label="Verdict">
       <svg viewBox="0 0 20 20" aria-hidden="true">

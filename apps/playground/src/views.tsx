@@ -13,7 +13,7 @@ export const museumLink = "#museum";
 
 const views = new Map<string, View>([
   [clusterLink, { name: "The cluster", load: async () => (await import("./cluster/live.tsx")).Live }],
-  [museumLink, { name: "The museum", load: async () => (await import("./world/museum.tsx")).Museum }],
+  [museumLink, { name: "The museum", load: async () => (await import("./museum.tsx")).Museum }],
 ]);
 
 /** The open view; undefined while a play is shown. */
@@ -21,7 +21,7 @@ export const view = signal<View | undefined>(undefined);
 
 /** Returns false, and closes the open view, if the link names none. */
 export function openView(link: string): boolean {
-  view.value = views.get(link);
+  view.value = views.get(link.replace(/\/.*/, ""));
   return view.value !== undefined;
 }
 

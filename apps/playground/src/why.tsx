@@ -2,24 +2,13 @@
  * Details behind the picture: common members of quorums, contents of disks, learners that know chosen values, and
  * whether the answers to clients are consistent.
  */
-import type { Moment } from "@synod/stage/internal";
+import { votesOf, type Chosen, type Moment } from "@synod/stage/internal";
 import { board, shown, unit } from "./state.ts";
 import { shorten, shortName } from "./words.ts";
 
 export function Why() {
-  const film = shown.value;
-  const moment = film.moments[unit.value];
+  const moment = shown.value.moments[unit.value];
   if (moment === undefined) return null;
-  if (film.isExcerpt) {
-    return (
-      <div class="why">
-        <p>
-          This is a part of a simulated run. A card shows what its role has said in its messages, with its last vote in
-          the slots that the broken rule names. What the disks hold and what the learners know is not recorded.
-        </p>
-      </div>
-    );
-  }
   return (
     <div class="why">
       <Quorums moment={moment} />
@@ -64,8 +53,8 @@ function Quorums({ moment }: { readonly moment: Moment }) {
           </tr>
           <tr>
             <th scope="row">accepted</th>
-            {acceptors.map(([who]) => {
-              const vote = accepted.findLast(({ by }) => by.includes(who));
+            {acceptors.map(([who, seen]) => {
+              const vote = votesOf(shown.value.play.protocol, seen).findLast((each) => each.slot === slot);
               return (
                 <td key={who} class={classOf(who, "second")}>
                   {vote === undefined ? "–" : `${shorten(vote.value, 10)} in ${vote.ballot}`}
@@ -87,26 +76,24 @@ function Quorums({ moment }: { readonly moment: Moment }) {
 const mostRows = 6;
 
 function Known({ moment }: { readonly moment: Moment }) {
-  const values = new Map<number, { readonly value: string; readonly by: string[] }>();
-  for (const [who, { learned }] of moment) {
-    for (const { slot, value } of learned) {
-      const known = values.get(slot) ?? { value, by: [] };
-      known.by.push(shortName(who));
-      values.set(slot, known);
-    }
-  }
+  const known = [...moment].flatMap(([who, { learned }]) => learned.map((chosen) => ({ ...chosen, who })));
+  // After a lie or a bug, learners may know different values in one slot.
+  const keyOf = ({ slot, value }: Chosen): string => `${slot} ${value}`;
+  const values = [...new Map(known.map((each) => [keyOf(each), each]))].sort(
+    ([, one], [, other]) => one.slot - other.slot,
+  );
   if (![...moment.keys()].some((who) => who.startsWith("learner"))) return null;
   return (
     <section>
-      <h2>Chosen values, and the learners that know them</h2>
-      {values.size === 0 ? (
+      <h2>What the learners take for chosen</h2>
+      {values.length === 0 ? (
         <p>No learner knows a chosen value yet.</p>
       ) : (
         <ul>
-          {[...values].slice(-mostRows).map(([slot, { value, by }]) => (
-            <li key={slot}>
+          {values.slice(-mostRows).map(([key, { slot, value }]) => (
+            <li key={key}>
               {slot > 0 && <span class="slot">{slot}</span>} <strong>{shorten(value, 24)}</strong>{" "}
-              <span>{by.join(" ")}</span>
+              <span>{known.flatMap((each) => (keyOf(each) === key ? shortName(each.who) : [])).join(" ")}</span>
             </li>
           ))}
         </ul>

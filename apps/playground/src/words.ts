@@ -1,6 +1,6 @@
 /** Short texts for roles and messages. */
 import type { Film, Seen, TracedMessage } from "@synod/stage";
-import { nameOf, namesOf, showReply, type Shown } from "@synod/stage/internal";
+import { capital, nameOf, namesOf, showReply, type Shown } from "@synod/stage/internal";
 
 /** The purpose of a message. It determines its colour and shape. */
 export type Phase = "client" | "first" | "second" | "other";
@@ -61,15 +61,8 @@ export function stateOf(who: string, seen: Seen, isShort = false, isTiny = false
 }
 
 /** The fields of a message, except those that all messages have. */
-export function fieldsOf({
-  at: _at,
-  from: _from,
-  to: _to,
-  kind: _kind,
-  lost,
-  arrives: _arrives,
-  ...fields
-}: TracedMessage) {
+export function fieldsOf(message: TracedMessage) {
+  const { at: _at, from: _from, to: _to, kind: _kind, arrives: _arrives, lost, ...fields } = message;
   const own = Object.entries(fields).flatMap(([name, field]) => (field === undefined ? [] : [[name, field] as const]));
   return lost === undefined ? own : [["lost", lost] as const, ...own];
 }
@@ -109,7 +102,7 @@ export function tellNote(text: string, protocol: string): string {
   const names = who.split(", ").map((name) => nameOf(protocol, name));
   const told =
     what === undefined ? text : `${namesOf(names)} ${what}${names.length === 1 ? (what === "crash" ? "es" : "s") : ""}`;
-  return `${told.slice(0, 1).toUpperCase()}${told.slice(1)}.`;
+  return `${capital(told)}.`;
 }
 
 /** All such events at a time. Several cut links are one sentence. */

@@ -61,6 +61,11 @@ test("the link of a seed with an unknown bug is refused before the page is serve
   expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining("lowest") });
 });
 
+test("the link of a protocol's seed is refused with the command that prints its run", async () => {
+  const { code, stderr } = await runHere(["play", "--no-browser", "seed/17/protocol-multi"]);
+  expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining("synod replay seed/17/protocol-multi") });
+});
+
 test("a user's picture stays, even if an export has one with its name", async () => {
   const folder = mkdtempSync(join(tmpdir(), "synod-export-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));

@@ -19,4 +19,9 @@ export interface Exhibit {
    * bring it to light. The correct code must pass with the same.
    */
   readonly options?: Omit<RunOptions, "seed">;
+  /**
+   * Only for a bug that has side effects, too: the violation that the story tells of, as `checker: message`. A seed in which
+   * another rule breaks first does not count.
+   */
+  readonly violation?: RegExp;
 }

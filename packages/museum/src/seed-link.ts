@@ -1,5 +1,5 @@
 /**
- * A run of a seed as a link, of the kind that the playground takes:
+ * A run of a seed as a link, which `synod replay` takes:
  *
  *     seed/4/exhibit-lowest-value/only-5.6.7/clients-2
  */
@@ -7,20 +7,6 @@ import { LinkError } from "@synod/stage/internal";
 import { usualProtocol, type SeedRun, type Target } from "./seeds.ts";
 
 export const isSeedLink = (text: string): boolean => /^([^#]*#)?seed\//.test(text.trim());
-
-export function writeSeedLink({ seed, target, nodes, liars, length, faults, only, clients }: SeedRun): string {
-  const parts: readonly (readonly [name: string, value: string | number | undefined])[] = [
-    [target.kind, target.name],
-    ["nodes", nodes],
-    ["liars", liars],
-    ["length", length],
-    ["faults", faults?.join(".")],
-    ["only", only?.length === 0 ? "none" : only?.join(".")],
-    ["clients", clients],
-  ];
-  const given = parts.flatMap(([name, value]) => (value === undefined ? [] : [`${name}-${value}`]));
-  return ["seed", seed, ...given].join("/");
-}
 
 /** @throws LinkError */
 export function readSeedLink(text: string): SeedRun {

@@ -25,10 +25,10 @@ export interface Visit {
  *
  * @param most how many seeds at most
  */
-export function visit({ name, simulation, options }: Exhibit, most = mostSeeds): Visit {
+export function visit({ name, simulation, options, violation: told }: Exhibit, most = mostSeeds): Visit {
   for (let seed = 1; seed <= most; seed++) {
     const { violation } = simulation.run({ ...options, seed });
-    if (violation === undefined) continue;
+    if (violation === undefined || told?.test(`${violation.checker}: ${violation.message}`) === false) continue;
     return { name, caught: true, seeds: seed, checker: violation.checker, message: violation.message };
   }
   return { name, caught: false, seeds: most, checker: "", message: "" };

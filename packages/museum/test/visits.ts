@@ -1,13 +1,11 @@
 /**
  * Visits to the exhibits of some protocols. A checker finds each bug in the seed that `found.json` names, and the correct code
- * passes that seed. What the playground says about the run is true. `npm run museum-seeds` records the seeds.
+ * passes that seed. `npm run museum-seeds` records the seeds.
  */
 import { inspect } from "node:util";
 import { expect, test } from "vitest";
 import { simulate } from "@synod/world";
-import { exhibits, found, linkTo, readSeedLink } from "../src/internal.ts";
-import { filmViolation } from "../src/seed-film.ts";
-import { expectTrue, RunFacts } from "./run-facts.ts";
+import { exhibits, found } from "../src/internal.ts";
 
 /** For each exhibit the checkers of the rules that its bug breaks. One of them must find it. */
 export const expected: readonly (readonly [RegExp, ...string[]])[] = [
@@ -16,7 +14,7 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^(promise-not-read-back|first-vote-read-back)$/, "recovery"],
   [/^(lowest-value|value-of-another-slot|gap-filled-blindly)$/, "p2c"],
   // A leader that overlooks chosen values may answer a read before it proposes anything.
-  [/^(own-log-trusted|reports-forgotten)$/, "p2c", "reads"],
+  [/^reports-forgotten$/, "p2c", "reads"],
   [/^(stale-read|read-before-recovery|confirmed-for-ever|promise-in-a-lease|lease-forgotten)$/, "reads"],
   [/^(lease-of-a-late-timer|lease-without-margin|lease-of-the-newest-heartbeat)$/, "reads"],
   [/^index-of-a-deposed-leader$/, "promises"],
@@ -25,8 +23,7 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^joiner-counted-too-early$/, "p2c", "members"],
   [/^known-taken-for-held$/, "holdings"],
   [/^(second-value-in-a-ballot|refusal-counted)$/, "p2c"],
-  // The raised ballot is not on the disk either.
-  [/^ballot-raised-in-place$/, "p2c", "ballots"],
+  [/^(ballot-raised-in-place|handed-over-without-phase-1|own-log-trusted)$/, "p2c"],
   [/^(ballot-reused|same-identity)$/, "ballots"],
   [/^(same-acceptor-twice|minority-learned|votes-across-ballots|unverified-commit|old-votes-commit)$/, "learning"],
   [/^vote-of-an-earlier-ballot$/, "learning"],
@@ -52,8 +49,7 @@ export const expected: readonly (readonly [RegExp, ...string[]])[] = [
   [/^(log-removed-before-snapshot|snapshot-name-not-durable|one-sync-for-two-names)$/, "durability"],
   [/^(snapshot-without-sessions|sessions-.*|parts-of-two-snapshots)$/, "replicas", "once", "sessions"],
   [/^(snapshot-of-no-moment|snapshot-ahead-of-its-state)$/, "replicas", "delivery"],
-  // A replica with a wrong state may also fail to end a lease.
-  [/^(batch-cut-by-snapshot|snapshot-over-newer-state)$/, "replicas", "once", "delivery", "leases", "progress"],
+  [/^(batch-cut-by-snapshot|snapshot-over-newer-state)$/, "replicas", "once", "delivery"],
   [/^damaged-snapshot-.*$/, "replicas", "damage", "invariant"],
   [/^(answer-before-its-writes|two-executors-in-charge)$/, "executors"],
   [/^batch-after-a-gap$/, "executors", "once", "model"],
@@ -83,15 +79,14 @@ export function testExhibits(isOf: (protocol: string) => boolean): void {
   // Half of the exhibits share their seed and options with another one.
   const passed = new Set<string>();
   test.each(exhibits.filter(({ simulation }) => isOf(simulation.name)))(
-    "finds $name in its seed, tells it truly, and finds nothing in the correct code",
-    ({ name, simulation, options }) => {
+    "finds $name in its seed, and finds nothing in the correct code",
+    ({ name, simulation, options, violation: told }) => {
       const stale = `found.json is out of date: npm run museum-seeds ${name}`;
       const { checker, seed } = found[name] ?? {};
       if (checker === undefined || seed === undefined) throw new Error(stale);
-      const facts = new RunFacts();
-      const { violation } = simulation.run({ ...options, ...facts.options, seed });
+      const { violation } = simulation.run({ ...options, seed });
       expect(violation?.checker, stale).toBe(checker);
-      if (violation !== undefined) expectTrue(filmViolation(readSeedLink(linkTo(name)), violation), violation, facts);
+      if (told !== undefined) expect(`${checker}: ${violation?.message}`, stale).toMatch(told);
       for (const [names, ...rules] of expected) if (names.test(name)) expect(rules).toContain(checker);
       const correct = { ...options, protocol: simulation.name, seed };
       const key = inspect(correct, { depth: Infinity });

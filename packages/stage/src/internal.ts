@@ -8,3 +8,4 @@ export * from "./trace/cost.ts";
 export * from "./trace/draw.ts";
 export * from "./trace/show.ts";
 export * from "./trace/trace.ts";
+export { MultiPlay, type MultiSettings, type ReplacedParts, type Ticket } from "./scenarios/casts/multi.ts";

@@ -23,6 +23,8 @@ export interface Patch<Message, Entry, Delivery> {
   readonly output?: (out: Output<Message, Entry, Delivery>) => void;
   /** Whether a role gets a stored entry back after a restart; by default it gets all entries. */
   readonly restores?: (entry: Entry) => boolean;
+  /** The fields of the role's status that the change overrides. */
+  readonly status?: () => RoleStatus;
 }
 
 /** Creates the change for one start of a role. `status` returns the role's status. */
@@ -83,7 +85,8 @@ export class PatchedRole<Message, Entry extends Message, Delivery> implements Ro
   }
 
   status(): RoleStatus {
-    return this.#role.status();
+    const { status } = this.#patch;
+    return status === undefined ? this.#role.status() : { ...this.#role.status(), ...status() };
   }
 
   /** Runs an action of the role, changes its output, and adds it to the driver's output. */

@@ -22,6 +22,12 @@ test.each(plays)("what is said about each liar in %s/%s is true", (protocol, sce
   }
 });
 
+test("no scenario of a protocol that keeps the rules breaks one", () => {
+  const sound = scenarios.filter(({ protocol }) => !/^(three-phase|primary-backup|lock)$/.test(protocol));
+  const broken = sound.filter(({ protocol, name }) => film({ protocol, scenario: name, moves: [], more: 0 }).breach);
+  expect(broken.map(({ protocol, name }) => `${protocol}/${name}`)).toEqual(["basic/lying-node"]);
+});
+
 function expectTrue(shown: Film, which: string): void {
   const { messages, moments, lies, play } = shown;
   const liars = new Set([...lies].map((index) => messages[index]?.from));
@@ -45,7 +51,8 @@ function expectTrue(shown: Film, which: string): void {
     for (const [who, seen] of moment) {
       for (const { text, tone, value } of marksOf(shown, who, seen, at)) {
         if (tone === "alarm" && text.startsWith("told")) expect(liars, `${place}: ${text}`).toContain(who);
-        if (value !== undefined) expect(votesOf(play.protocol, seen).map((vote) => vote.value)).toContain(value);
+        if (who.startsWith("acceptor") && value !== undefined)
+          expect(votesOf(play.protocol, seen).map((vote) => vote.value)).toContain(value);
       }
     }
   }

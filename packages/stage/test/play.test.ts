@@ -133,6 +133,7 @@ test.each([
   ["multi/read", 7, "Proposer 1 shows that it leads, and asks acceptors 1, 2 and 3 whether that is still so."],
   ["multi/chained", 62, /Acceptor 2 tells proposer 3 that it hears a leader./],
   ["basic/two-old-values", 4, /Proposer 1 crashes before that arrives./],
+  ["basic/proposer-fails-unseen", 4, /^Acceptor 1 accepts V in ballot 1./],
   ["two-phase/coordinator-dies", 27, /Participants 1 and 2 ask coordinator 1 and each other what was decided./],
 ])("the sentence of %s at time %i is true", (link, at, text) => {
   expect(toldAt(link, at)).toEqual(typeof text === "string" ? text : expect.stringMatching(text));
@@ -215,11 +216,22 @@ test("a transaction is not blocked while its decision is on its way", () => {
   expect(endOf("commit/acceptor-dies/8-crash-acceptor-2/more-120").text).toContain("blocked");
 });
 
+test("a learner that knows a value which is not chosen breaks a rule", () => {
+  expect(endOf("basic/free-choice/1-lie-proposer-2/more-120")).toEqual({
+    tone: "bad",
+    text: "Learner 2 takes W for chosen, but no quorum has accepted it.",
+  });
+});
+
+test("Generalized Paxos promises one order only for commands that interfere", () => {
+  expect(sentenceOf({ kind: "Response" }, "generalized")?.[1]).toContain("commands that interfere in the same order");
+});
+
 test("a liar that hides a chosen value is named as the cause", () => {
   expect(quorumsAt(play("basic/old-value/5-lie-acceptor-2"), 10)?.conclusion).toContain(
     "Acceptor 2 lies about what it has accepted. So proposer 2 cannot find out that V is chosen.",
   );
   expect(endOf("basic/old-value/1-lie-proposer-1").text).toBe(
-    "Client 1 was told no-op, which no client had asked for.",
+    "Learner 1 takes no-op for chosen, but no quorum has accepted it.",
   );
 });

@@ -59,7 +59,7 @@ const fewest: Readonly<Record<string, number>> = {
   "values-counted-together": 14,
   "view-without-majority": 6,
   "vote-in-memory": 17,
-  "vote-is-no-promise": 25,
+  "vote-is-no-promise": 23,
   "vote-not-persisted": 18,
   "votes-across-ballots": 15,
 };

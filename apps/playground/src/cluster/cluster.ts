@@ -10,7 +10,7 @@ import { addressOf, type Address, type NodeRole } from "@synod/protocol";
 import { WebPortTransport } from "@synod/transports/web-port";
 import { newCodec } from "@synod/wire";
 import { transfer } from "comlink";
-import { setImmediate } from "../world/timers.ts";
+import { setImmediate } from "../shims/timers.ts";
 import { hasDisk } from "./disk.ts";
 import { RoleWorker } from "./role.ts";
 

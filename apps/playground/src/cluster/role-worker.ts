@@ -16,7 +16,7 @@ import { newStore } from "@synod/store";
 import { WebPortTransport } from "@synod/transports/web-port";
 import { newCodec } from "@synod/wire";
 import { expose } from "comlink";
-import { setImmediate } from "../world/timers.ts";
+import { setImmediate } from "../shims/timers.ts";
 import type { RoleControl, RoleSettings } from "./control.ts";
 import { openDisk } from "./disk.ts";
 

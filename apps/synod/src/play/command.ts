@@ -34,7 +34,9 @@ const address = Flag.String("address").pipe(
 );
 
 const link = Argument.String("LINK").pipe(
-  Argument.withDescription("A link of the playground to open, or a link that synod check or synod museum has printed"),
+  Argument.withDescription(
+    "A link of the playground to open, or a link that synod explore or synod museum has printed",
+  ),
   Argument.optional,
 );
 
@@ -77,7 +79,7 @@ export const playCommand = Command.make(
       command: "synod play --export site/paxos --address https://example.org/paxos/",
       description: "The same, and links to it are shown with a picture",
     },
-    { command: "synod play seed/85/exhibit-lowest-value", description: "A known bug, where it breaks a rule" },
+    { command: "synod play exhibit/lowest-value", description: "A known bug, and the harm that it does" },
   ]),
 );
 

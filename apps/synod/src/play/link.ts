@@ -1,5 +1,12 @@
 /** Reads links of the playground from the command line. */
-import { executorOf, filmSteps, isSeedLink, isStepLink, readSeedLink, readStepLink } from "@synod/museum/internal";
+import {
+  filmSteps,
+  isExhibitLink,
+  isSeedLink,
+  isStepLink,
+  readExhibitLink,
+  readStepLink,
+} from "@synod/museum/internal";
 import { readLink } from "@synod/stage";
 import type * as Effect from "effect/Effect";
 import { readInput, type ProgramError } from "@synod/cli/failure";
@@ -7,6 +14,6 @@ import { readInput, type ProgramError } from "@synod/cli/failure";
 export function checkLink(command: string, link: string): Effect.Effect<unknown, ProgramError> {
   return readInput(command, () => {
     if (isStepLink(link)) return filmSteps(readStepLink(link));
-    return isSeedLink(link) ? executorOf(readSeedLink(link)) : readLink(link);
+    return isSeedLink(link) || isExhibitLink(link) ? readExhibitLink(link) : readLink(link);
   });
 }

@@ -13,6 +13,9 @@ export function multiWithLogFiles(through: (files: FileLayer) => FileLayer): Sim
   return multiWith({ log: (folder, owner, files) => new FileLog(folder, owner, through(files)) });
 }
 
+/** Whether a log is an acceptor's. With the same bug, a proposer would break a rule before the first vote. */
+const isOfAcceptor = (owner: string): boolean => owner.startsWith("acceptor");
+
 const syncReportedEarly: Exhibit = {
   name: "sync-reported-early",
   title: "An acceptor answers after it has started a sync, not after the sync has finished",
@@ -24,15 +27,20 @@ const syncReportedEarly: Exhibit = {
   source:
     "Jepsen, NATS 2.12.1 (2025), and nats-io/nats-server issue 7564; Redpanda, Why fsync is needed for data safety in " +
     "Kafka (2023); Lamport, Paxos Made Simple, §2.5",
-  simulation: multiWithLogFiles((files) =>
-    openFilesWith(files, (file) => ({
-      sync(done) {
-        file.sync(() => undefined);
-        done();
-      },
-    })),
-  ),
+  simulation: multiWith({
+    log: (folder, owner, files) => new FileLog(folder, owner, isOfAcceptor(owner) ? hasty(files) : files),
+  }),
+  violation: /^durability: .* of acceptor/,
 };
+
+function hasty(files: FileLayer): FileLayer {
+  return openFilesWith(files, (file) => ({
+    sync(done) {
+      file.sync(() => undefined);
+      done();
+    },
+  }));
+}
 
 const groupCommitLeavesTheLast: Exhibit = {
   name: "group-commit-leaves-the-last",
@@ -44,7 +52,10 @@ const groupCommitLeavesTheLast: Exhibit = {
     "the two syncs shows the bug.",
   source:
     "Hagmann, Reimplementing the Cedar File System Using Logging and Group Commit (SOSP 1987), where group commit is from",
-  simulation: multiWith({ log: (folder, owner, files) => new HesitantLog(folder, owner, files) }),
+  simulation: multiWith({
+    log: (folder, owner, files) => new (isOfAcceptor(owner) ? HesitantLog : FileLog)(folder, owner, files),
+  }),
+  violation: /^durability: .* of acceptor/,
 };
 
 /** A log that holds back the latest record until another one comes. */

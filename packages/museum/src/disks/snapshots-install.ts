@@ -1,8 +1,8 @@
 /**
  * Bugs of a replica that takes a snapshot from another node.
  */
-import { Replication, splitMemberships, type Consumer } from "@synod/driver/internal";
-import type { RoleStatus } from "@synod/protocol";
+import { Replication, splitMemberships } from "@synod/driver/internal";
+import type { ReplicaDelivery } from "@synod/protocol";
 import type * as multi from "@synod/protocol/internal/multi";
 import { PatchedRole, rewrite } from "@synod/stage/internal";
 import type { MultiReplicationOptions } from "@synod/world/internal/protocols";
@@ -20,14 +20,16 @@ const snapshotOverNewerState: Exhibit = {
   source: "databendlabs/openraft pull request 543 (2022); etcd-io/etcd pull request 1837 (2014)",
   simulation: multiWith({
     learner: (learner) =>
-      new PatchedRole<multi.Message, multi.Entry, multi.Delivery>(learner, () => ({
+      new PatchedRole<multi.Message, multi.Entry, multi.Delivery>(learner, (status) => ({
         step(from, message, step, out) {
-          if (message.kind === "SnapshotPart" && isWhole(message)) out.deliver.push({ ...message, kind: "part" });
+          const isLate = message.kind === "SnapshotPart" && message.slot < Number(status().delivered);
+          if (isLate && isWhole(message)) out.deliver.push({ ...message, kind: "part" });
           else step(from, message);
         },
       })),
     replication: (options) => new EagerReplication(options),
   }),
+  options: { faults: ["add-node", "clog", "duplication"], earlierStore: true },
 };
 
 const partsOfTwoSnapshots: Exhibit = {
@@ -65,35 +67,22 @@ function isWhole({ offset, sizeBytes, bytes }: Pick<multi.SnapshotPart, "offset"
   return offset === 0 && sizeBytes > 0 && bytes.length === sizeBytes;
 }
 
-/** Installs every whole snapshot that comes. */
-class EagerReplication implements Consumer<multi.Message, multi.Entry, multi.Delivery> {
+/** Installs a whole snapshot even if it is older than the state. */
+class EagerReplication extends Replication<multi.Message, multi.Entry> {
   readonly #options: MultiReplicationOptions;
-  readonly #real: Replication<multi.Message, multi.Entry>;
 
   constructor(options: MultiReplicationOptions) {
+    super(options);
     this.#options = options;
-    this.#real = new Replication(options);
   }
 
-  recover(): number {
-    return this.#real.recover();
-  }
-
-  deliver(delivery: multi.Delivery): void {
-    if (delivery.kind !== "part" || !isWhole(delivery)) return this.#real.deliver(delivery);
+  override deliver(delivery: ReplicaDelivery): void {
     const { replica, learner, act } = this.#options;
-    const slot = Math.max(delivery.slot, replica.appliedSlot);
+    const slot = replica.appliedSlot;
+    if (delivery.kind !== "part" || !isWhole(delivery) || delivery.slot >= slot) return super.deliver(delivery);
     const { memberships, parts } = splitMemberships([delivery.bytes]);
     replica.restore([changed(joined(parts), (snapshot) => ({ ...snapshot, slot }))], slot);
     act((out) => learner.installed(slot, out, memberships));
-  }
-
-  status(): RoleStatus {
-    return this.#real.status();
-  }
-
-  close(): void {
-    this.#real.close();
   }
 }
 

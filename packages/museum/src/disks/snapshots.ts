@@ -101,6 +101,7 @@ const batchCutBySnapshot: Exhibit = {
   simulation: multiWith({
     replica: (options) => new Replica({ ...options, machine: lagging(options.machine) }),
   }),
+  violation: /^(replicas|once):/,
 };
 
 /** A state machine whose snapshots lack the last command. */

@@ -40,7 +40,7 @@ function filmOf<Message extends AnyMessage, Entry extends Message, Delivery>(
   const summary = broken === undefined ? "No rule is broken." : `A rule is broken: ${broken.rule}.`;
   const title = `${protocol}${bug === undefined ? "" : ` with ${bug}`}: ${broken?.rule ?? `${steps.length} steps`}`;
   return {
-    ...{ play: { protocol, scenario: "explored", moves: [], more: 0 }, title, bug, isExcerpt: false },
+    ...{ play: { protocol, scenario: "explored", moves: [], more: 0 }, title, bug },
     cast: inOrderOfFlow(messages.flatMap(({ from, to }) => [from, to])),
     ...{ messages, notes, moments, steps: stepsOf({ messages, notes, moments }) },
     cutLinks: moments.map(() => []),

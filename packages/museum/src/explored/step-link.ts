@@ -41,7 +41,7 @@ export function readStepLink(text: string): Explored {
   const [, name = "", begins = "", ...rest] = text
     .trim()
     .replace(/^[^#]*#/, "")
-    .replace(/\/$/, "")
+    .replace(/(\/at-\d{1,5})?\/?$/, "")
     .split("/");
   const [, kind = "", which = ""] = /^(protocol|exhibit)-([a-z0-9-]{1,80})$/.exec(name) ?? [];
   if (kind !== "protocol" && kind !== "exhibit") {

@@ -95,6 +95,7 @@ const tooManyLiars: Exhibit = {
     "The exhibit shows that the checkers would notice this.",
   source: `${pbft}, §3: at most ⌊(n − 1)/3⌋`,
   simulation: byzantineWith({ liars: (count) => count + 1 }),
+  violation: /^agreement:/,
 };
 
 const verifyBeforeSync: Exhibit = {

@@ -166,7 +166,7 @@ const majorityIsFast: Exhibit = {
   story:
     "Paxos needs quorums that share a member, as two majorities do. In a fast ballot, two majorities can each have " +
     "another order of two commands, except for the member that they share. A third majority without this member " +
-    "cannot tell which order was chosen. So any two fast quorums must have a common member in every quorum that " +
+    "cannot tell which order was chosen, so its leader has no safe history, and the log stops. Any two fast quorums must have a common member in every quorum that " +
     "answers a Prepare.",
   source: `${paper}, the quorum requirement; L. Lamport, Fast Paxos, 2006, §3`,
   simulation: generalizedWith({

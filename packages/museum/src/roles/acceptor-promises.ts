@@ -48,12 +48,27 @@ const voteIsNoPromise: Exhibit = {
     "M. Brooker, The Bug in Paxos Made Simple, 2021; stackoverflow.com/questions/29880949; apache/cassandra pull request 1327",
   simulation: multiWithAcceptor((status, _configuration, node) => {
     let prepared: Ballot = 0;
+    /** The votes that have replaced those of higher ballots. */
+    const lower = new Map<multi.Slot, multi.Accept>();
     return {
+      status: () => ({ ballot: prepared }),
       step(from, message, step, out) {
         if (message.kind === "Prepare") prepared = Math.max(prepared, message.ballot);
         const below = message.kind === "Accept" && message.ballot < promisedBallot(status);
-        if (below && message.ballot >= prepared) acceptAnyway(from, message, node, out);
-        else step(from, message);
+        if (!below || message.ballot < prepared) return step(from, message);
+        lower.set(message.slot, message);
+        acceptAnyway(from, message, node, out);
+      },
+      output(out) {
+        for (const entry of out.persist) if (entry.kind === "Accept") lower.delete(entry.slot);
+        rewrite(out.sendAfterPersist, ({ to, message }) => {
+          if (message.kind !== "Promised") return { to, message };
+          const accepted = message.accepted.map((vote) => {
+            const { slot, ballot, value } = lower.get(vote.slot) ?? vote;
+            return { slot, ballot, value };
+          });
+          return { to, message: { ...message, accepted } };
+        });
       },
       restores(entry) {
         if (entry.kind === "Prepare") prepared = Math.max(prepared, entry.ballot);

@@ -83,6 +83,7 @@ const outOfOrder: Exhibit = {
       out.deliver.reverse();
     },
   })),
+  violation: /^delivery:/,
 };
 
 const deliveredTwice: Exhibit = {

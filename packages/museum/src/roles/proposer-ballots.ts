@@ -52,15 +52,18 @@ const ballotRaisedInPlace: Exhibit = {
     "proposal again, because acceptors then accept it. But their promises were for the old ballot, and the leader " +
     "does not learn which values another leader has chosen in the meantime.",
   source: "Paxos Made Simple §2.2: phase 2 follows answers to a Prepare of the same number",
-  simulation: multiWithProposer((status, { nodes }, node) => {
+  simulation: multiWithProposer((status, { identities }, node) => {
     let led: Ballot = 0;
     let raised: Ballot = 0;
     return {
-      step(from, message, step) {
+      status: () => ({ ballot: Math.max(raised, Number(status().ballot)) }),
+      step(from, message, step, out) {
         const leading = status().state === "leading";
         if (leading && message.kind === "Rejected" && (message.ballot === led || message.ballot === raised)) {
           // A refusal can arrive again when the ballot is already higher.
-          if (message.promised > raised) raised = nextBallot(message.promised, node, nodes.length);
+          if (message.promised <= raised) return;
+          raised = nextBallot(message.promised, node, identities);
+          out.persist.push({ kind: "Prepare", ballot: raised, from: 0 });
           return;
         }
         const answer = message.kind === "Accepted" || message.kind === "HeartbeatAck";
@@ -74,11 +77,15 @@ const ballotRaisedInPlace: Exhibit = {
             led = message.ballot;
             raised = 0;
           }
-          return { to, message: raised > led ? { ...message, ballot: raised } : message };
+          if (raised <= led) return { to, message };
+          // The only bug is the missing phase 1: the ballot is its own, and on its disk.
+          out.sendAfterPersist.push({ to, message: { ...message, ballot: raised } });
+          return undefined;
         });
       },
     };
   }),
+  violation: /^p2c:/,
 };
 
 const refusalCounted: Exhibit = {

@@ -89,16 +89,16 @@ const sameAcceptorTwice: Exhibit = {
     "only one disk has it.",
   source: "xnnyygn/xraft issue 27; ktoso/akka-raft issue 45; neo4j/neo4j pull request 1388",
   simulation: multiWithProposer((_status, { nodes }) => {
-    const counts = new Map<string, number>();
+    const counted = new Map<string, Set<number>>();
     return {
       step(from, message, step) {
         if (message.kind !== "Accepted") return step(from, message);
         const proposal = `${message.ballot}/${message.slot}`;
-        const count = (counts.get(proposal) ?? 0) + 1;
-        counts.set(proposal, count);
-        // The real role stores a set of acceptors. So the first vote is assigned to the first acceptor, the second vote
-        // to the second.
-        if (count <= nodes.length) step(addressOf("acceptor", count), message);
+        const voters = counted.get(proposal) ?? new Set<number>();
+        // The real role stores a set of acceptors. So a repeated vote gets the name of one that has not voted.
+        const voter = [nodeOf(from), ...nodes].find((node) => !voters.has(node)) ?? nodeOf(from);
+        counted.set(proposal, voters.add(voter));
+        step(addressOf("acceptor", voter), message);
       },
     };
   }),
@@ -141,13 +141,19 @@ const oldVotesCommit: Exhibit = {
   }),
 };
 
-/** The last slot, without a gap, for which this many acceptors report the same value in any ballots. */
+/** The last slot, without a gap, for which this many acceptors report the same value in different ballots. */
 function majorityHolds(promises: readonly multi.Promised[], count: number): multi.Slot {
   let through = promises.reduce((most, { chosenThrough }) => Math.max(most, chosenThrough), 0);
   for (;;) {
     const next = through + 1;
     const values = promises.flatMap(({ accepted }) => accepted.filter(({ slot }) => slot === next));
-    const isHeld = values.some(({ value }) => values.filter((one) => sameValue(one.value, value)).length >= count);
+    const isHeld = values.some(({ value }) => {
+      const same = values.filter((one) => sameValue(one.value, value));
+      // Votes of a single ballot have really chosen the value, so they do not show the bug.
+      return (
+        same.length >= count && same.every(({ ballot }) => same.filter((one) => one.ballot === ballot).length < count)
+      );
+    });
     if (!isHeld) return through;
     through = next;
   }

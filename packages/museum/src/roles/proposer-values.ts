@@ -67,6 +67,7 @@ const ownLogTrusted: Exhibit = {
   simulation: multiWithProposer(
     reading((promise, acceptor, node) => (acceptor === node ? promise : { ...promise, accepted: [] })),
   ),
+  violation: /^p2c:/,
 };
 
 const gapFilledBlindly: Exhibit = {

@@ -16,18 +16,26 @@ const staleRead: Exhibit = {
     "read has arrived, a quorum must confirm that it has promised no higher ballot, or the read must go through the " +
     "log.",
   source: "K. Kingsbury, Call me maybe: etcd and Consul, 2014; hashicorp/consul issue 54",
-  simulation: multiWithProposer((status) => ({
-    step(from, message, step, out) {
-      const { state, commitPoint } = status();
-      if (message.kind === "Read" && state === "leading") {
+  simulation: multiWithProposer((status) => {
+    // A read does wait for the slots that the leader has taken over or proposed: to forget these is another bug.
+    let last = 0;
+    return {
+      step(from, message, step, out) {
+        if (message.kind === "Promised") {
+          last = Math.max(last, message.chosenThrough, message.accepted.at(-1)?.slot ?? 0);
+        }
+        const { state, commitPoint } = status();
+        if (message.kind !== "Read" || state !== "leading") return step(from, message);
         const { learner, query } = message;
-        const read: multi.ReadAt = { kind: "ReadAt", slot: Number(commitPoint), client: from, query };
-        out.send.push({ to: addressOf("learner", learner), message: read });
-        return;
-      }
-      step(from, message);
-    },
-  })),
+        const slot = Math.max(last, Number(commitPoint));
+        out.send.push({ to: addressOf("learner", learner), message: { kind: "ReadAt", slot, client: from, query } });
+      },
+      output(out) {
+        for (const { message } of out.send) if (message.kind === "Accept") last = Math.max(last, message.slot);
+      },
+    };
+  }),
+  violation: /^reads: .* confirmed that it still leads/,
 };
 
 const readBeforeRecovery: Exhibit = {

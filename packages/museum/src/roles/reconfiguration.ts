@@ -162,19 +162,36 @@ const handedOverWithoutPhaseOne: Exhibit = {
     "moment and then continues, and a third node may have been elected. In Raft, the old leader only makes the " +
     "successor's election timer expire; the successor must still be elected.",
   source: "Ongaro, Consensus: Bridging Theory and Practice (2014), §3.10: leadership transfer extension",
-  simulation: multiWithProposer((status, { nodes }) => ({
-    step(from, message, step, out) {
-      step(from, message);
-      if (message.kind !== "TakeOver" || status().state !== "preparing") return;
-      const prepare = out.sendAfterPersist.find((envelope) => envelope.message.kind === "Prepare")?.message;
-      if (prepare?.kind !== "Prepare") return;
-      const { ballot, from: first } = prepare;
-      const promise = { ballot, from: first, chosenThrough: first - 1, accepted: [], next: 0, memberships: unchanged };
-      for (const node of nodes) {
-        step(addressOf("acceptor", node), { kind: "Promised", ...promise, missingThrough: 0 });
-      }
-    },
-  })),
+  simulation: multiWithProposer((status, { nodes }) => {
+    let skipped = 0;
+    return {
+      step(from, message, step, out) {
+        step(from, message);
+        if (message.kind !== "TakeOver" || status().state !== "preparing") return;
+        const prepare = out.sendAfterPersist.find((envelope) => envelope.message.kind === "Prepare")?.message;
+        if (prepare?.kind !== "Prepare") return;
+        rewrite(out.sendAfterPersist, (envelope) => (envelope.message === prepare ? undefined : envelope));
+        const { ballot, from: first } = prepare;
+        skipped = ballot;
+        const promise = {
+          ballot,
+          from: first,
+          chosenThrough: first - 1,
+          accepted: [],
+          next: 0,
+          memberships: unchanged,
+        };
+        for (const node of nodes) {
+          step(addressOf("acceptor", node), { kind: "Promised", ...promise, missingThrough: 0 });
+        }
+      },
+      output(out) {
+        // The only bug is the missing phase 1: the ballot is on the disk before it is used.
+        if (status().ballot === skipped) out.sendAfterPersist.push(...out.send.splice(0));
+      },
+    };
+  }),
+  violation: /^p2c:/,
 };
 
 /**

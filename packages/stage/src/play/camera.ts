@@ -5,7 +5,7 @@ import { nodeOf, showAddress } from "@synod/protocol";
 import type { Note, TracedMessage } from "../trace/trace.ts";
 import type { Move } from "./moves.ts";
 import { namesOf } from "./names.ts";
-import type { Chosen, Moment, QuorumSizes, Spectator, WatchedStage } from "../watching/spectator.ts";
+import type { Moment, QuorumSizes, Spectator, WatchedStage } from "../watching/spectator.ts";
 
 /** The effect of each move, for a note that begins with the name of its object. */
 const effects: Readonly<Record<Move["act"], string>> = {
@@ -31,7 +31,7 @@ const effects: Readonly<Record<Move["act"], string>> = {
 export interface Breach {
   readonly at: number;
   readonly message: string;
-  /** The slot that has two values, if that is the broken rule. */
+  /** The slot in which the rule is broken, if it is about one. */
   readonly slot?: number;
 }
 
@@ -41,7 +41,6 @@ export class Camera implements Spectator {
   #moments: Moment[] = [];
   #cutLinks: (readonly string[])[] = [];
   #prologue = 0;
-  readonly #chosen = new Map<number, { readonly who: string; readonly value: string }>();
   #breach: Breach | undefined;
 
   constructor(moves: readonly Move[]) {
@@ -102,7 +101,6 @@ export class Camera implements Spectator {
     const moment = new Map(stage.addresses.map((address) => [showAddress(address), stage.look(address)]));
     this.#moments.push(moment);
     this.#cutLinks.push(stage.cutLinks);
-    for (const [who, { learned }] of moment) for (const chosen of learned) this.#compare(stage.now, who, chosen);
   }
 
   ruleBroken(stage: WatchedStage, who: string, failure: unknown): void {
@@ -115,16 +113,6 @@ export class Camera implements Spectator {
         : `${who} stops, because it got messages that contradict each other: ${namesOf(liars)} lied`;
     stage.note(message);
     this.#breach ??= { at: stage.now, message };
-  }
-
-  /** No two learners may know different values for one slot. This is the purpose of consensus. */
-  #compare(at: number, who: string, { slot, value }: Chosen): void {
-    const first = this.#chosen.get(slot);
-    if (first === undefined) this.#chosen.set(slot, { who, value });
-    else if (first.value !== value) {
-      const where = slot === 0 ? "" : ` in slot ${slot}`;
-      this.#breach ??= { at, slot, message: `${first.who} knows ${first.value}${where}, and ${who} knows ${value}` };
-    }
   }
 }
 

@@ -2,7 +2,7 @@
  * Explains in two or three sentences what follows from the quorums at a moment: why an old value must be kept, and when
  * a proposer may choose freely.
  */
-import { capital, listOf, namesOf, numbersOf } from "./names.ts";
+import { capital, inSlot, listOf, namesOf, numbersOf } from "./names.ts";
 import type { Choice, Vote } from "./votes.ts";
 
 /** The promises that a proposer uses: the first ones that form a quorum. Later promises have no effect. */
@@ -61,7 +61,7 @@ export function concludeFrom(situation: Situation): string {
   if (promises !== undefined && promises.by.length >= promises.needed) return fromPromises(promises, situation);
   const [first] = accepted;
   if (first === undefined) return "";
-  const where = placeOf(first);
+  const where = inSlot(first);
   const [chosen] = full;
   if (chosen !== undefined) {
     const { value, by, ballot } = chosen;
@@ -92,6 +92,8 @@ function fromPromises(promises: Promises, situation: Situation): string {
   const { protocol } = situation;
   const beginning = `${capital(proposer)} goes by the promises of ${namesOf(by)}.`;
   if (promises.liars.length > 0) return `${beginning} ${misled(promises, situation)}`;
+  // With a bug, quorums may not meet and acceptors may forget, so silence proves nothing.
+  if (situation.hasBug && told.length === 0) return `${beginning} None of them reports a value.`;
   if (protocol === "fast") return `${beginning} ${ofFast(promises, situation)}`;
   if (protocol !== "basic" && protocol !== "multi") return beginning;
   const [one, another] = told;
@@ -118,7 +120,7 @@ function mustPropose(one: Reported, promises: Promises, { acceptors, neededIn }:
     old === undefined
       ? ""
       : ` in ballot ${one.ballot}, and ${namesOf(old.by)} accepted ${old.value} in ballot ${old.ballot}. The newer value counts: if ${old.value} were chosen, the proposer of ballot ${one.ballot} would have found it, and proposed it again`;
-  const heard = `${capital(namesOf(one.by))} accepted ${one.value}${placeOf(one)}${newer}.`;
+  const heard = `${capital(namesOf(one.by))} accepted ${one.value}${inSlot(one)}${newer}.`;
   const must = `So ${proposer} must propose ${one.value}. ${gapsOf(promises)}`.trim();
   const needed = neededIn(one.ballot);
   if (one.by.length >= needed) return `${heard} They are enough: ${one.value} is chosen. ${must}`;
@@ -172,19 +174,14 @@ function ofFast(promises: Promises, situation: Situation): string {
   const { acceptors, neededIn } = situation;
   const [first] = told;
   if (first === undefined) return freeInLog(promises);
-  const inSlot = told.filter(({ slot }) => slot === first.slot);
+  const rivals = told.filter(({ slot }) => slot === first.slot);
   const unheard = acceptors.filter((who) => !by.includes(who));
   const needed = neededIn(first.ballot);
-  const possible = inSlot.find((each) => each.by.length + unheard.length >= needed);
-  if (possible !== undefined && inSlot.length === 1) return mustPropose(possible, promises, situation);
-  const heard = capital(listOf(inSlot.map((each) => `${namesOf(each.by)} accepted ${each.value}`)));
+  const possible = rivals.find((each) => each.by.length + unheard.length >= needed);
+  if (possible !== undefined && rivals.length === 1) return mustPropose(possible, promises, situation);
+  const heard = capital(listOf(rivals.map((each) => `${namesOf(each.by)} accepted ${each.value}`)));
   const silent = unheard.length === 0 ? "" : `, whatever ${namesOf(unheard)} accepted`;
   return possible === undefined
-    ? `${heard}${placeOf(first)}. None of these can have the ${needed} acceptors that choose a value${silent}. So ${proposer} is free to pick one.`
-    : `${heard}${placeOf(first)}. Only ${possible.value} can have the ${needed} acceptors that choose a value. So ${proposer} must propose ${possible.value} there.`;
-}
-
-/** Names the slot; empty for protocols without a log. */
-function placeOf({ slot }: { readonly slot: number }): string {
-  return slot === 0 ? "" : ` in slot ${slot}`;
+    ? `${heard}${inSlot(first)}. None of these can have the ${needed} acceptors that choose a value${silent}. So ${proposer} is free to pick one.`
+    : `${heard}${inSlot(first)}. Only ${possible.value} can have the ${needed} acceptors that choose a value. So ${proposer} must propose ${possible.value} there.`;
 }

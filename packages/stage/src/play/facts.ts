@@ -61,11 +61,11 @@ export function factsOf(messages: readonly TracedMessage[]): readonly Facts[] {
 }
 
 /** The values that were proposed to each acceptor, because an `Accepted` may name only its slot and ballot. */
-export class Proposals {
+class Proposals {
   readonly #values = new Map<string, Set<Shown>>();
 
-  take({ to, ballot, slot, value }: TracedMessage): void {
-    if (value === undefined) return;
+  take({ to, ballot, slot, value, lost }: TracedMessage): void {
+    if (value === undefined || lost !== undefined) return;
     const place = [to, ballot, slot].join();
     this.#values.set(place, (this.#values.get(place) ?? new Set()).add(value));
   }
@@ -82,23 +82,13 @@ const repeated = ["ballot", "slot", "value", "digest", "commands", "votes", "tra
 
 type Row = Readonly<Record<string, Shown>>;
 
-/** In the trace of a simulated run, a text stands for the rows that are left out. */
 function showList(message: TracedMessage): string {
-  const list = showRows(message);
-  const isShortened = (field: Shown | undefined): boolean =>
-    Array.isArray(field) && typeof field[0] === "object" && typeof field.at(-1) === "string";
-  return list !== "" && Object.values(message).some(isShortened) ? `${list}, among others` : list;
-}
-
-function showRows(message: TracedMessage): string {
   const { kind, add, remove } = message;
   if (kind === "Reconfigure") {
     return listOf([...(add ? [`add node ${String(add)}`] : []), ...(remove ? [`remove node ${String(remove)}`] : [])]);
   }
   const rowsOf = (name: string): readonly Row[] =>
-    Array.isArray(message[name])
-      ? (message[name] as readonly Shown[]).filter((row): row is Row => typeof row === "object")
-      : [];
+    Array.isArray(message[name]) ? message[name].filter((row): row is Row => typeof row === "object") : [];
   const votes = rowsOf("votes").filter((row) => "prepared" in row);
   if (votes.length > 0) return showVotes(votes);
   const accepted = rowsOf("accepted").filter((row) => "value" in row);

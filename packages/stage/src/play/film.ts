@@ -11,7 +11,7 @@ import { Camera, type Breach } from "./camera.ts";
 import { judgeClients, type Operation } from "./history.ts";
 import { twoFacedIn, type TwoFaced } from "./two-faced.ts";
 import type { Play } from "./moves.ts";
-import { halfCommitted, overwritten, twoValuesChosen } from "./rules.ts";
+import { halfCommitted, learnedUnchosen, learnersDiffer, overwritten, twoValuesChosen } from "./rules.ts";
 import { stepsOf } from "./steps.ts";
 import { watch, type Moment, type QuorumSizes } from "../watching/spectator.ts";
 import { castVotes, choicesOf, type TimedVote, type Choice } from "./votes.ts";
@@ -21,11 +21,6 @@ export interface Film {
   readonly title: string;
   /** The exhibit of the museum whose bug the roles have. */
   readonly bug: string | undefined;
-  /**
-   * Whether it has only some messages of a simulated run. Then it is not known which of them arrived, what the disks
-   * hold, or what is chosen.
-   */
-  readonly isExcerpt: boolean;
   /** The roles, in the order in which messages flow. */
   readonly cast: readonly string[];
   readonly messages: readonly TracedMessage[];
@@ -66,7 +61,10 @@ export interface Film {
 
 /** @throws RangeError when there is no such scenario */
 export function film(play: Play): Film {
-  const scenario = scenarioOf(play);
+  return filmScenario(scenarioOf(play), play);
+}
+
+export function filmScenario(scenario: Pick<Scenario, "title" | "run">, play: Play): Film {
   const camera = new Camera(play.moves);
   let outcome: Outcome | undefined;
   let failure: string | undefined;
@@ -79,11 +77,7 @@ export function film(play: Play): Film {
   }
   camera.goOn(play.more);
   const { messages, notes, moments, prologue, quorums, cutLinks, lies } = camera;
-  const {
-    operations,
-    isJudged,
-    breach: contradiction,
-  } = judgeClients(play.protocol, messages, linesBefore(moments[0]));
+  const judged = judgeClients(play.protocol, messages, linesBefore(moments[0]));
   const votes = castVotes(play.protocol, moments, liarsOf(messages, lies));
   const choices = choicesOf(votes, quorums);
   // If several rules are broken at the same time, the first one in this list explains the others.
@@ -92,7 +86,9 @@ export function film(play: Play): Film {
     halfCommitted(moments),
     overwritten(moments),
     camera.breach,
-    contradiction,
+    learnersDiffer(moments),
+    learnedUnchosen(play.protocol, moments, quorums),
+    judged.breach,
   ];
   const [breach] = breaches.filter((each) => each !== undefined).sort((one, other) => one.at - other.at);
   const hash = digestOf([messages, notes, [...(moments.at(-1) ?? [])], failure ?? ""]);
@@ -104,7 +100,6 @@ export function film(play: Play): Film {
     play,
     title: scenario.title,
     bug: undefined,
-    isExcerpt: false,
     cast,
     messages,
     notes,
@@ -119,8 +114,8 @@ export function film(play: Play): Film {
     choices,
     lies,
     twoFaced: twoFacedIn(messages),
-    operations,
-    isJudged,
+    operations: judged.operations,
+    isJudged: judged.isJudged,
     breach,
     summary: [summaryOf(play, outcome, failure, breach), ...unknownRoles(play, cast)].join(" "),
     hash,

@@ -5,11 +5,10 @@
 export * from "./camera.ts";
 export * from "./chapters.ts";
 export * from "./conclusion.ts";
-export { Proposals } from "./facts.ts";
 export * from "./film.ts";
 export * from "./moves.ts";
 export * from "./marks.ts";
-export { capital, nameOf, namesOf } from "./names.ts";
+export { capital, inSlot, nameOf, namesOf } from "./names.ts";
 export * from "./quorums.ts";
 export * from "./rules.ts";
 export * from "./sentences.ts";

@@ -18,7 +18,7 @@ export interface Mark {
 
 /** The marks of a role that has this state; the most important one first. */
 export function marksOf(
-  film: Pick<Film, "play" | "twoFaced" | "moments" | "prologue" | "messages" | "lies" | "breach" | "isExcerpt">,
+  film: Pick<Film, "play" | "twoFaced" | "moments" | "prologue" | "messages" | "lies" | "breach">,
   who: string,
   seen: Seen,
   unit: number,
@@ -28,11 +28,12 @@ export function marksOf(
   const told = lie ?? (isLiar ? { text: "told a lie", short: "lied" } : undefined);
   const lies: readonly Mark[] = told === undefined ? [] : [{ text: told.text, short: told.short, tone: "alarm" }];
   if (who.startsWith("participant")) return [...lies, ...ofParticipant(seen)];
-  if (!who.startsWith("acceptor")) return lies;
   const { protocol } = film.play;
-  // Once a slot has two values, the votes in other slots would mislead.
-  const breach = film.breach !== undefined && unit >= film.breach.at ? film.breach : undefined;
-  const torn = breach?.slot;
+  // Once a rule is broken in a slot, the values of other slots would mislead.
+  const torn = film.breach !== undefined && unit >= film.breach.at ? film.breach.slot : undefined;
+  const known = seen.learned.find(({ slot }) => slot > 0 && slot === torn);
+  if (known !== undefined) return [...lies, { text: `knows ${known.value}`, value: known.value, tone: "value" }];
+  if (!who.startsWith("acceptor")) return lies;
   const vote = votesOf(protocol, seen).findLast(({ slot }) => torn === undefined || slot === torn);
   // Votes from before the scenario are not part of the play.
   const before = film.prologue > 0 ? film.moments[0]?.get(who) : undefined;
@@ -43,17 +44,12 @@ export function marksOf(
   if (vote === undefined || (old?.slot === vote.slot && old.ballot === vote.ballot)) return lies;
   const all = votesOf(protocol, seen).filter(({ ballot }) => ballot === vote.ballot);
   // In Paxos Commit, there is one vote for each participant.
-  const accepted = `accepted ${protocol === "commit" ? all.map(({ value }) => value).join(", ") : vote.value}`;
-  const { slot, value } = vote;
-  const namesSlot = protocol !== "commit" && slot > 0 && (film.isExcerpt || breach !== undefined);
-  const words = namesSlot
-    ? { text: `${accepted} in slot ${slot}`, short: `slot ${slot}: ${value}` }
-    : { text: accepted };
-  if (vote.isDurable) return [...lies, { ...words, value, tone: "value" }];
-  return [
-    ...lies,
-    { text: `${accepted}, not on disk yet`, short: `${vote.value}, not on disk`, tone: "value", isVolatile: true },
-  ];
+  const values = protocol === "commit" ? all.map(({ value }) => value).join(", ") : vote.value;
+  const { slot, ballot, value, isDurable } = vote;
+  const place = protocol === "commit" || slot === 0 ? "" : `slot ${slot}: `;
+  const text = `${place}${values} in ballot ${ballot}${isDurable ? "" : ", not on disk yet"}`;
+  const short = `${values}, ${isDurable ? `b\u00a0${ballot}` : "not on disk"}`;
+  return [...lies, { text, short, value, tone: "value", isVolatile: !isDurable }];
 }
 
 function ofParticipant({ state, status, disk }: Seen): readonly Mark[] {

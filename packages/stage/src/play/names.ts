@@ -47,3 +47,6 @@ export function listOf(words: readonly string[], last = "and"): string {
 export function capital(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1);
 }
+
+/** Names the slot; empty for protocols without a log. */
+export const inSlot = ({ slot }: { readonly slot: number }): string => (slot === 0 ? "" : ` in slot ${slot}`);

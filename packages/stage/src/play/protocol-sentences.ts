@@ -79,7 +79,7 @@ export const byProtocol: Readonly<Partial<Record<string, Sentences>>> = {
     ],
     Response: [
       "{from} <answers|answer> {to}[: {reply}].",
-      "The command is chosen, in an order that all replicas share.",
+      "The command is chosen. All replicas run commands that interfere in the same order.",
     ],
   },
   "two-phase": inDoubt,

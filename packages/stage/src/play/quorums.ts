@@ -22,7 +22,7 @@ export interface Quorums {
 
 type Shown = Pick<
   Film,
-  "play" | "messages" | "moments" | "quorums" | "votes" | "choices" | "prologue" | "lies" | "cast" | "bug"
+  "play" | "messages" | "moments" | "quorums" | "votes" | "choices" | "prologue" | "lies" | "cast" | "bug" | "breach"
 >;
 
 /** Returns undefined if the protocol has no votes on values, or if its quorums change. */
@@ -60,14 +60,15 @@ export function quorumsAt(film: Shown, unit: number): Quorums | undefined {
 
 /** The accepted values in the slot of the last vote: the chosen ones, or else those with votes in the newest ballot. */
 function acceptedAt(film: Shown, unit: number, quorums: QuorumSizes): readonly Acceptance[] {
-  const { play, moments, choices, prologue, votes: cast } = film;
+  const { play, moments, choices, prologue, breach, votes: cast } = film;
   // Votes from before the scenario are not part of the play.
   const before = prologue > 0 ? Math.max(-1, ...cast.filter(({ at }) => at === 0).map(({ slot }) => slot)) : -1;
   const last = cast.findLast(({ at, slot }) => at <= unit && slot > before);
   if (last === undefined) return [];
   // If there are votes in several slots, the one in which a value was just chosen is shown.
   const latest = choices.some(({ at }) => at === last.at) ? choices : cast;
-  const slot = Math.max(...latest.filter(({ at }) => at === last.at).map((vote) => vote.slot));
+  const torn = breach !== undefined && breach.at <= unit ? breach.slot : undefined;
+  const slot = torn ?? Math.max(...latest.filter(({ at }) => at === last.at).map((vote) => vote.slot));
   const liars = liarsAt(film, unit);
   const votes = [...(moments[Math.min(unit, moments.length - 1)] ?? [])].flatMap(([who, seen]) =>
     who.startsWith("acceptor") && !liars.includes(who)
@@ -151,9 +152,7 @@ function reportsOf({ acceptedBallot, acceptedValue, accepted, votes }: TracedMes
   if (typeof acceptedValue === "string" && Number(acceptedBallot) > 0) {
     return [{ slot: 0, ballot: Number(acceptedBallot), value: acceptedValue }];
   }
-  if (Array.isArray(accepted)) {
-    return (accepted as readonly Report[]).filter((row) => typeof row === "object" && "value" in row);
-  }
+  if (Array.isArray(accepted)) return (accepted as readonly Report[]).filter((row) => "value" in row);
   const onTransaction = Array.isArray(votes) ? (votes as readonly Partial<Record<string, unknown>>[]) : [];
   return onTransaction.flatMap(({ participant, ballot, prepared }) =>
     typeof prepared === "boolean"

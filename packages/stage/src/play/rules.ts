@@ -1,9 +1,9 @@
 /** The rules that every play must keep, and the reason why one was broken. */
 import type { Breach } from "./camera.ts";
 import type { Move, Play } from "./moves.ts";
-import type { Moment } from "../watching/spectator.ts";
-import { namesOf } from "./names.ts";
-import type { Choice } from "./votes.ts";
+import type { Chosen, Moment, QuorumSizes } from "../watching/spectator.ts";
+import { inSlot, namesOf } from "./names.ts";
+import { castVotes, choicesOf, type Choice } from "./votes.ts";
 
 /** Only one value may be chosen. This is the purpose of consensus. */
 export function twoValuesChosen(choices: readonly Choice[], play: Play, prologue: number): Breach | undefined {
@@ -12,11 +12,46 @@ export function twoValuesChosen(choices: readonly Choice[], play: Play, prologue
     const before = first.get(choice.slot);
     if (before === undefined) first.set(choice.slot, choice);
     else if (before.value !== choice.value) {
-      const where = choice.slot === 0 ? "" : ` in slot ${choice.slot}`;
       const cause = causeOf(play, prologue + choice.at, before);
-      const message = `two values are chosen${where}, ${before.value} and then ${choice.value}${cause}`;
+      const message = `two values are chosen${inSlot(choice)}, ${before.value} and then ${choice.value}${cause}`;
       return { at: choice.at, slot: choice.slot, message };
     }
+  }
+  return undefined;
+}
+
+/** All that learners know, at each time. */
+function* knowledgeIn(moments: readonly Moment[]): Iterable<Chosen & { readonly at: number; readonly who: string }> {
+  for (const [at, moment] of moments.entries()) {
+    for (const [who, { learned }] of moment) for (const chosen of learned) yield { ...chosen, at, who };
+  }
+}
+
+/** No two learners may know different values for one slot. */
+export function learnersDiffer(moments: readonly Moment[]): Breach | undefined {
+  const firsts = new Map<number, Chosen & { readonly who: string }>();
+  for (const { at, who, slot, value } of knowledgeIn(moments)) {
+    const first = firsts.get(slot) ?? { who, slot, value };
+    firsts.set(slot, first);
+    if (first.value === value) continue;
+    return { at, slot, message: `${first.who} knows ${first.value}${inSlot(first)}, and ${who} knows ${value}` };
+  }
+  return undefined;
+}
+
+/** A learner may learn only a chosen value. Here the disks of liars count, too, because a learner cannot tell them apart. */
+export function learnedUnchosen(
+  protocol: string,
+  moments: readonly Moment[],
+  quorums: QuorumSizes | undefined,
+): Breach | undefined {
+  if (quorums === undefined || !/^(basic|multi|fast)$/.test(protocol)) return undefined;
+  const choices = choicesOf(castVotes(protocol, moments, new Map()), quorums);
+  // The votes for slots from before the scenario may have left the logs.
+  const before = Math.max(-1, ...[...knowledgeIn(moments.slice(0, 1))].map(({ slot }) => slot));
+  for (const { at, who, slot, value } of knowledgeIn(moments)) {
+    if (slot <= before || choices.some((each) => each.slot === slot && each.value === value && each.at <= at)) continue;
+    return { at, slot, message: `${who} takes ${value} for chosen${inSlot({ slot })}, but no quorum has accepted it` };
   }
   return undefined;
 }

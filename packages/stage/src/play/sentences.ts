@@ -272,7 +272,5 @@ export const sentences: Sentences = {
 
 /** The sentence for a message in a protocol; undefined for an unknown message. */
 export function sentenceOf({ kind }: { readonly kind: string }, protocol: string): Sentence | undefined {
-  // The messages of peers have nothing to do with those of the same name in other protocols.
-  if (protocol === "peers") return undefined;
   return byProtocol[protocol]?.[kind] ?? sentences[kind];
 }

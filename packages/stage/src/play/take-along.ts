@@ -13,19 +13,18 @@ export function traceOf({ play, messages, notes, outcome, summary }: Film): Trac
 }
 
 /** A line for the play with its hash, then one for each message and note, in the order of time. */
-export function linesOf(film: Film): string {
-  const { play, hash, summary, messages, notes } = film;
+export function linesOf(film: Film, link: string): string {
+  const { hash, summary, messages, notes } = film;
   const events = [
     ...notes.map((note) => ({ type: "note", ...note })),
     ...messages.map((message) => ({ type: "message", ...message })),
   ].sort((one, other) => one.at - other.at);
-  const first = { type: "play", link: writeLink({ play, at: 0 }), hash, summary };
+  const first = { type: "play", link, hash, summary };
   return [first, ...events].map((line) => `${JSON.stringify(line)}\n`).join("");
 }
 
-/** A test that repeats the play, and fails if a rule is broken. For a run of the museum, the test uses its link. */
-export function testOf({ play, title }: Film, runLink?: string): string {
-  if (runLink !== undefined) return runTestOf(runLink, title, play.protocol);
+/** A test that repeats the play, and fails if a rule is broken. */
+export function testOf({ play, title }: Film): string {
   return `import assert from "node:assert/strict";
 import { test } from "node:test";
 import { film, readLink } from "synod/stage";
@@ -34,19 +33,6 @@ import { film, readLink } from "synod/stage";
 test("no rule breaks", () => {
   const { play } = readLink(${JSON.stringify(writeLink({ play, at: 0 }))});
   assert.equal(film(play).breach?.message, undefined);
-});
-`;
-}
-
-function runTestOf(link: string, title: string, protocol: string): string {
-  const [film, read] = link.startsWith("explored/") ? ["filmSteps", "readStepLink"] : ["filmSeed", "readSeedLink"];
-  return `import assert from "node:assert/strict";
-import { test } from "node:test";
-import { ${film}, ${read} } from "synod/museum";
-
-// ${title}. With protocol-${protocol} in place of an exhibit the right code runs, and passes.
-test("no rule breaks", () => {
-  assert.equal(${film}(${read}(${JSON.stringify(link)})).breach?.message, undefined);
 });
 `;
 }

@@ -21,7 +21,6 @@ export interface Background {
   /** The indices of lying messages. */
   readonly lies?: ReadonlySet<number>;
   readonly bug?: string | undefined;
-  readonly isExcerpt?: boolean;
 }
 
 /**
@@ -30,7 +29,7 @@ export interface Background {
 export function tell(
   messages: readonly TracedMessage[],
   protocol = "",
-  { moments = [], lies = new Set<number>(), bug, isExcerpt = false }: Background = {},
+  { moments = [], lies = new Set<number>(), bug }: Background = {},
 ): ReadonlyMap<number, readonly Told[]> {
   const facts = factsOf(messages);
   const times = new Map<number, Map<string, Group>>();
@@ -47,7 +46,7 @@ export function tell(
     const sentence = sentenceOf(message, protocol);
     const [deed, why] = sentence !== undefined && canFill(sentence[0], fields) ? sentence : plain;
     // A reason says why correct roles send the message, in a situation that the play shows.
-    const reason = isLie || isExcerpt || bug !== undefined ? "" : why;
+    const reason = isLie || bug !== undefined ? "" : why;
     // The requests of different clients are not joined.
     const who = from.startsWith("client") ? from : from.split(" ")[0];
     const key = JSON.stringify([

@@ -15,12 +15,6 @@ export function verdictAt(film: Film, unit: number): Verdict {
   const { breach, moments, steps } = film;
   if (breach !== undefined && unit >= breach.at) return { tone: "bad", text: `${capital(breach.message)}.` };
   const isOver = unit >= (steps.at(-1) ?? 0);
-  if (film.isExcerpt) {
-    const hasPassed = isOver && breach === undefined;
-    return hasPassed
-      ? { tone: "good", text: "No rule is broken." }
-      : { tone: "open", text: "No rule is broken so far." };
-  }
   const moment = moments[Math.min(unit, moments.length - 1)] ?? new Map();
   // At the end, messages that are still on their way count as arrived.
   const until = isOver ? unit + 1 : unit;

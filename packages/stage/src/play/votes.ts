@@ -27,15 +27,13 @@ export interface Choice extends Omit<Vote, "isDurable"> {
  */
 const voteKinds: Readonly<Partial<Record<string, string>>> = { fast: "Accepted", byzantine: "Certified" };
 
-export const voteKindOf = (protocol: string): string => voteKinds[protocol] ?? "Accept";
-
 /** In these protocols, an acceptor does not store a single value for a slot. */
 const withoutVotes = new Set(["generalized", "derecho"]);
 
 /** The votes on an acceptor's disk, in the order of voting. */
 export function votesOf(protocol: string, { disk }: Pick<Seen, "disk">): readonly Vote[] {
   if (withoutVotes.has(protocol)) return [];
-  const kind = voteKindOf(protocol);
+  const kind = voteKinds[protocol] ?? "Accept";
   return disk.flatMap(({ entry, isDurable }): readonly Vote[] => {
     const { ballot, slot = 0, value, votes } = entry;
     if (entry.kind !== kind || typeof ballot !== "number") return [];

@@ -121,7 +121,7 @@ export const basicScenarios: readonly Scenario[] = [
       const { stage } = play;
       stage.lose((sent) => isSent("Accept", acceptor(2))(sent) || isSent("Accept", acceptor(3))(sent));
       play.request(1, 1, "V");
-      stage.at(4, () => {
+      stage.at(5, () => {
         stage.crash(proposer(1), acceptor(1));
         stage.lose(() => false);
       });

@@ -1,7 +1,7 @@
 /**
  * Scenarios of Multi-Paxos where nothing fails: the steady state, and the choices of how nodes are set up.
  */
-import { flexible, limits } from "@synod/protocol";
+import { flexible } from "@synod/protocol";
 import * as multi from "@synod/protocol/multi";
 import type { Delay } from "../stage.ts";
 import type { Scenario } from "../trace/trace.ts";
@@ -17,6 +17,9 @@ const slowVotes =
   (units: number): Delay<multi.Message> =>
   (_from, _to, { kind }) =>
     kind === "Accepted" || kind === "AcceptedValue" ? units : 1;
+
+/** Smaller than in production, so that the diagram can be read. */
+const windowSlots = 4;
 
 export const steadyScenarios: readonly Scenario[] = [
   {
@@ -96,19 +99,19 @@ export const steadyScenarios: readonly Scenario[] = [
   ),
   multiScenario(
     "bounded-window",
-    `${limits.windowSlots} slots may be in flight: later requests wait, and then share a slot`,
+    `With a window of ${windowSlots} slots in flight, later requests wait, and then share a slot`,
     // Nothing is sent again, so that the flow can be read.
-    () => ({ timing: { retryTicks: 200 } }),
+    () => ({ windowSlots, timing: { retryTicks: 200 } }),
     (play) => {
-      const requests = limits.windowSlots + 8;
+      const requests = windowSlots + 3;
       play.stage.slow(slowVotes(requests));
       // A request each unit: before the first is chosen the window is full.
-      play.stage.at(limits.windowSlots, () => play.stage.slow(() => 1));
+      play.stage.at(windowSlots, () => play.stage.slow(() => 1));
       for (let number = 0; number < requests; number++) {
         play.stage.at(number, () => play.request(1, `line ${number + 1}`));
       }
       play.stage.run(2 * requests);
-      return `${limits.windowSlots} requests take a slot each, and the ${requests - limits.windowSlots} after them share one.`;
+      return `${windowSlots} requests take a slot each, and the ${requests - windowSlots} after them share one.`;
     },
   ),
   multiScenario(

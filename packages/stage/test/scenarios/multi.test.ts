@@ -209,12 +209,10 @@ test("a limited number of slots is in flight, and waiting requests share the nex
   const trace = run("bounded-window");
   const firstVote = Math.min(...ofKind(trace, "Accepted").map(({ at, arrives }) => Number(arrives ?? at + 1)));
   const before = ofKind(trace, "Accept").filter(({ at }) => at < firstVote);
-  expect(new Set(before.map(({ slot }) => slot)).size).toBe(64);
-  expect(trace.outcome.chosen).toHaveLength(65);
-  expect(trace.outcome.chosen.at(-1)).toBe(
-    "66: line 65 + line 66 + line 67 + line 68 + line 69 + line 70 + line 71 + line 72",
-  );
-  expect(trace.outcome.answered["client 1"]).toHaveLength(72);
+  expect(new Set(before.map(({ slot }) => slot)).size).toBe(4);
+  expect(trace.outcome.chosen).toHaveLength(5);
+  expect(trace.outcome.chosen.at(-1)).toBe("6: line 5 + line 6 + line 7");
+  expect(trace.outcome.answered["client 1"]).toHaveLength(7);
 });
 
 test("a slow learner delays no other node", () => {

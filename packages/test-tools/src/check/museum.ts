@@ -1,4 +1,5 @@
 /** `synod museum`: puts known bugs back into the code, one at a time, and reports whether the checkers find them. */
+import { scriptOf, writeExhibitLink } from "@synod/museum/internal";
 import { exhibits, type Exhibit } from "@synod/simulator";
 import * as Effect from "effect/Effect";
 import type * as Scope from "effect/Scope";
@@ -6,7 +7,7 @@ import { RuleBroken, type ProgramError, type ReaderGone } from "@synod/cli/failu
 import { print } from "@synod/cli/output";
 import { attempt, openPool, type Pool } from "./pool.ts";
 import { openMuseumBar } from "./progress.ts";
-import { playCommand, replayCommand } from "./replay-command.ts";
+import { replayCommand } from "./replay-command.ts";
 import type { Visited } from "./tasks.ts";
 
 export interface MuseumSettings {
@@ -42,7 +43,7 @@ export interface ExhibitReport {
   readonly unmodifiedPasses: boolean;
   /** The command that repeats the run; empty when the bug was not caught. */
   readonly replay: string;
-  /** The command that shows the run in the playground; empty when the bug was not caught. */
+  /** The command that shows the bug in the playground; empty when the exhibit has no script. */
   readonly play: string;
 }
 
@@ -106,7 +107,7 @@ function reportOf({ name, title, simulation, options: chosen }: Exhibit, { visit
     message,
     unmodifiedPasses: acquittal.failed === undefined,
     replay: caught ? replayCommand(run) : "",
-    play: caught ? playCommand(run) : "",
+    play: scriptOf(name) === undefined ? "" : `npx synod play ${writeExhibitLink(name)}`,
   };
 }
 
@@ -131,7 +132,12 @@ function showMuseum({ total, caught, interrupted, exhibits: reports }: MuseumRep
       ].join("  "),
     ),
     ...(total === 1
-      ? reports.flatMap(({ message, replay, play }) => ["", message, "", ...(replay === "" ? [] : [replay, play])])
+      ? reports.flatMap(({ message, replay, play }) => [
+          "",
+          message,
+          "",
+          ...[replay, play].filter((line) => line !== ""),
+        ])
       : []),
     "",
     interrupted

@@ -1,5 +1,5 @@
-/** The commands that repeat a run or show it in the playground. */
-import { usualProtocol, writeSeedLink, type SeedRun } from "@synod/museum/internal";
+/** The command that repeats a run. */
+import { usualProtocol, type SeedRun } from "@synod/museum/internal";
 
 export function replayCommand({ seed, target, nodes, liars, length, faults, only, clients }: SeedRun): string {
   const isUsual = target.kind === "protocol" && target.name === usualProtocol;
@@ -14,8 +14,4 @@ export function replayCommand({ seed, target, nodes, liars, length, faults, only
   ];
   const given = flags.flatMap(([name, value]) => (value === undefined ? [] : [`--${name} ${value}`]));
   return ["npx synod replay", seed, ...given].join(" ");
-}
-
-export function playCommand(run: SeedRun): string {
-  return `npx synod play ${writeSeedLink(run)}`;
 }

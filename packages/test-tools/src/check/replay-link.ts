@@ -1,4 +1,5 @@
 /** `synod replay LINK`: repeats a run of the playground, with the same hash. */
+import { filmExhibit, isExhibitLink, readExhibitLink } from "@synod/museum/internal";
 import { filmSteps, isSeedLink, isStepLink, readSeedLink, readStepLink } from "@synod/museum/internal";
 import { drawSequence, film, readLink, traceOf, type Film } from "@synod/stage/internal";
 import * as Effect from "effect/Effect";
@@ -17,9 +18,10 @@ export const replayLink = Effect.fnUntraced(function* (
     return yield* new ProgramError({ message: "--history: only the run of a seed has a history" });
   }
   const isExplored = isStepLink(link);
-  const shown = yield* readInput("replay", () =>
-    isExplored ? filmSteps(readStepLink(link)) : film(readLink(link).play),
-  );
+  const shown = yield* readInput("replay", () => {
+    if (isExhibitLink(link)) return filmExhibit(readExhibitLink(link)).film;
+    return isExplored ? filmSteps(readStepLink(link)) : film(readLink(link).play);
+  });
   const steps = isExplored ? [...showSteps(shown), ""] : [];
   yield* print(
     json ? JSON.stringify(reportOf(shown)) : [...steps, drawSequence(traceOf(shown)), `hash ${shown.hash}`].join("\n"),

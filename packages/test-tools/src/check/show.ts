@@ -5,7 +5,7 @@
 import { drawSequence, showFaults } from "@synod/simulator";
 import { showSeconds } from "@synod/world/internal";
 import type { SeedRun } from "@synod/museum/internal";
-import { playCommand, replayCommand } from "./replay-command.ts";
+import { replayCommand } from "./replay-command.ts";
 import type { CheckReport } from "./report.ts";
 import { isWorkflows, situationsOf } from "./targets.ts";
 import type { Failed, Finding } from "./tasks.ts";
@@ -123,9 +123,6 @@ export function showFinding(report: CheckReport, { seed, schedule }: Failed, fin
     "",
     drawSequence(ending, { fitWidth: diagramColumns }).trimEnd(),
     "",
-    ...(isWorkflows(run.target)
-      ? []
-      : ["to see in the playground how the rule is broken:", `  ${playCommand(run)}`, ""]),
     ...showViolation(seed, violation.checker, hash, replayCommand(run)),
   ].join("\n");
 }

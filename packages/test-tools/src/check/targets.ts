@@ -1,4 +1,4 @@
-/** What `check` and `replay` can run: all that the playground can, and workflows, whose runs are async and need Node. */
+/** What `check` and `replay` can run: protocols, exhibits, and workflows, whose runs are async and need Node. */
 import * as museum from "@synod/museum/internal";
 import type { SeedOptions, Target } from "@synod/museum/internal";
 import type { Run, RunOptions } from "@synod/simulator";

@@ -275,10 +275,8 @@ export class HistoriesChecker {
   /** Somebody reports that all instances up to a slot are closed. */
   claims(who: string, through: number): void {
     if (this.#ends.has(through)) return;
-    this.#report(
-      "learning",
-      `${who} says that all instances up to slot ${through} are closed, but only those up to ${this.#open - 1} are`,
-    );
+    const truth = through < this.#open ? "no instance ends there" : `only those up to ${this.#open - 1} are`;
+    this.#report("learning", `${who} says that all instances up to slot ${through} are closed, but ${truth}`);
   }
 
   /** An acceptor has restored its log. Nothing that was on its disk or in its messages may be missing. */

@@ -1,10 +1,18 @@
 /**
  * The cast of a Multi-Paxos scenario: nodes with a proposer, an acceptor and a learner each, and clients with sessions.
  */
-import { limits, type Address, type Change, type QuorumSystem } from "@synod/protocol";
+import {
+  limits,
+  type Address,
+  type Change,
+  type Clock,
+  type QuorumSystem,
+  type Random,
+  type RoleMachine,
+} from "@synod/protocol";
 import * as cheap from "@synod/protocol/cheap";
 import * as multi from "@synod/protocol/internal/multi";
-import { Stage } from "../../stage.ts";
+import { Stage, type StageTimes } from "../../stage.ts";
 import { seededRandom } from "../../simulated/random.ts";
 import { showMembers, type ShowBytes } from "../../trace/show.ts";
 import type { Outcome, Scenario, Trace } from "../../trace/trace.ts";
@@ -13,7 +21,18 @@ import { Script } from "./journal.ts";
 import { answersOf, LearnedValues, snapshotShown } from "./learned.ts";
 import { learnerCast } from "./replica.ts";
 
-export interface MultiSettings {
+type Role = RoleMachine<multi.Message, multi.Entry, multi.Delivery>;
+
+/** Parts that take the place of the correct ones. */
+export interface ReplacedParts {
+  configuration?(configuration: multi.Configuration): multi.Configuration;
+  proposer?(configuration: multi.Configuration, node: number, random: Random, clock: Clock): Role;
+  acceptor?(configuration: multi.Configuration, node: number, clock: Clock): Role;
+  learner?(learner: multi.Learner, configuration: multi.Configuration, node: number, clock: Clock): Role;
+}
+
+export interface MultiSettings extends StageTimes {
+  readonly replaced?: ReplacedParts;
   readonly nodes?: number;
   /** Of these, the last ones, which are an acceptor alone: then it is Cheap Paxos. */
   readonly auxiliaries?: number;
@@ -46,6 +65,7 @@ export class MultiPlay {
   readonly stage: Stage<multi.Message, multi.Entry, multi.Delivery>;
   readonly nodes: readonly number[];
   readonly #configuration: multi.Configuration;
+  readonly #replaced: ReplacedParts;
   readonly #snapshotBytes: number;
   readonly #timing: multi.Timing;
   readonly #script = new Script();
@@ -58,19 +78,25 @@ export class MultiPlay {
   constructor(settings: MultiSettings = {}) {
     this.#timing = { ...usual, ...settings.timing };
     this.#snapshotBytes = settings.snapshotBytes ?? Infinity;
-    this.#configuration = configurationOf(settings, this.#timing);
+    this.#replaced = settings.replaced ?? {};
+    const correct = configurationOf(settings, this.#timing);
+    this.#configuration = this.#replaced.configuration?.(correct) ?? correct;
     this.nodes = this.#configuration.nodes;
     const { layout, asEntry, slotOf } = multi;
     const areFixed = settings.auxiliaries === undefined && settings.laterNodes === undefined;
     const quorums = areFixed ? this.#configuration.quorums : undefined;
-    this.stage = new Stage({ layout, asEntry, slotOf, quorums, showBytes: this.#script.show });
+    this.stage = new Stage({ layout, asEntry, slotOf, quorums, showBytes: this.#script.show }, settings);
     for (const node of this.nodes) this.startNode(node);
   }
 
   /** A node begins, with nothing on its disk. */
   startNode(node: number): void {
     const configuration = this.#configuration;
-    const newAcceptor = { create: () => new multi.Acceptor(configuration, node, this.#clock) };
+    const replaced = this.#replaced;
+    const clock = this.#clock;
+    const newAcceptor = {
+      create: () => replaced.acceptor?.(configuration, node, clock) ?? new multi.Acceptor(configuration, node, clock),
+    };
     const { auxiliaries } = configuration;
     if (auxiliaries.includes(node)) return this.stage.add(acceptor(node), newAcceptor);
     // Node 1 is the first that tries to lead. The seeds determine the next one.
@@ -80,9 +106,10 @@ export class MultiPlay {
     const random = node === 1 ? () => 0 : () => (this.stage.now < first ? 1 - 1e-9 : later());
     this.stage.add(proposer(node), {
       create: () =>
-        auxiliaries.length > 0
+        replaced.proposer?.(configuration, node, random, clock) ??
+        (auxiliaries.length > 0
           ? new cheap.Proposer(configuration, node, random)
-          : new multi.Proposer(configuration, node, random, { clock: this.#clock }),
+          : new multi.Proposer(configuration, node, random, { clock })),
       deliver: (delivery) => {
         if (delivery.kind !== "removed") return;
         this.stage.note(`node ${node} takes part no more, from slot ${delivery.from} on, and stops`);
@@ -94,6 +121,7 @@ export class MultiPlay {
       learner(node),
       learnerCast<multi.Message, multi.Entry>({
         newLearner: () => new multi.Learner(configuration, node),
+        roleOf: (correct) => replaced.learner?.(correct as multi.Learner, configuration, node, clock) ?? correct,
         node,
         snapshotBytes: this.#snapshotBytes,
         memberships: multi.firstMemberships(configuration),

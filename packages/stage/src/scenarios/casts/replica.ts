@@ -15,6 +15,8 @@ export type StagedLearner<Message, Entry extends Message> = RoleMachine<Message,
 
 export interface ReplicaSettings<Message, Entry extends Message> {
   readonly newLearner: () => StagedLearner<Message, Entry>;
+  /** The role that runs in place of the learner. */
+  readonly roleOf?: (learner: StagedLearner<Message, Entry>) => RoleMachine<Message, Entry, ReplicaDelivery>;
   readonly node: number;
   /** Bytes of applied values after which a snapshot is due. */
   readonly snapshotBytes: number;
@@ -69,7 +71,7 @@ export function learnerCast<Message, Entry extends Message>(
   return {
     create: () => {
       life = begin();
-      return life.learner;
+      return settings.roleOf?.(life.learner) ?? life.learner;
     },
     started: (act) => {
       if (life === undefined) return;

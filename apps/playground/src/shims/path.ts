@@ -1,4 +1,4 @@
-/** The functions of `node:path` that the simulated disks need. Their paths consist of names and slashes. */
+/** The functions of `node:path` that logs need. Their paths consist of names and slashes. */
 export const sep = "/";
 
 export function join(...parts: readonly string[]): string {
