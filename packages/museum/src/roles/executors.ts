@@ -95,6 +95,7 @@ const migratedTwice: Exhibit = {
         }
       })(options),
   }),
+  violation: /^versions:/,
 };
 
 export const executorExhibits: readonly Exhibit[] = [
