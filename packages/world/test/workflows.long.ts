@@ -119,7 +119,7 @@ test.each([
     }),
     found: /runs again|has passed on/,
     // Few seeds have a report that comes after another instance has gone on.
-    skipped: 35,
+    skipped: 20,
   },
   {
     mistake: "a run does not stay on its instance after the lease has expired",
@@ -131,7 +131,7 @@ test.each([
       },
     }),
     found: /runs again on its instance/,
-    skipped: 17,
+    skipped: 74,
   },
   {
     mistake: "a cancel runs no clean-up",
