@@ -102,11 +102,11 @@ test("the usual seeds find a mistake in workflows, and the printed command repea
   });
   onTestFinished(() => close.mockRestore());
   const target = { kind: "protocol", name: "multi" } as const;
-  const plan = { target, nodes: 1, length: 2, faults: ["loss"], first: 16, last: 16, seconds: undefined, json: false };
+  const plan = { target, nodes: 1, length: 2, faults: ["loss"], first: 24, last: 24, seconds: undefined, json: false };
   const printed = await printedBy(Effect.ignore(checkOn(poolHere, plan)));
-  expect(printed).toMatch(/^workflows, seed 16, .*\n\n {2}close fails: .*out of luck\n/);
-  const [, hash, command] = /hash (\w+), again with\n {2}npx synod (replay 16 --protocol workflows .*)/.exec(printed);
+  expect(printed).toMatch(/^workflows, seed 24, .*\n\n {2}close fails: .*out of luck\n/);
+  const [, hash, command] = /hash (\w+), again with\n {2}npx synod (replay 24 --protocol workflows .*)/.exec(printed);
   const { code, stdout } = await runHere(command.split(" "));
   expect(code).toBe(1);
-  expect(stdout).toContain(`workflows, seed 16: hash ${hash}`);
+  expect(stdout).toContain(`workflows, seed 24: hash ${hash}`);
 });
