@@ -146,6 +146,17 @@ describe("a cancel", () => {
     ]);
   });
 
+  test("by force reaches an only child, although its parent has ended by then", async () => {
+    await using cluster = testCluster();
+    const leaf = cluster.workflow("leaf", (run) => run.waitFor("never"));
+    const root = cluster.workflow("root", async (run) => (await run.start(leaf)).result());
+    const { id } = await root.start();
+    await cluster.advance(0);
+    await root.cancel(id, { force: true });
+    await cluster.advance(0);
+    expect(await leaf.counts()).toMatchObject({ cancelled: 1, waiting: 0 });
+  });
+
   test("goes through a child that has failed, and through one that was removed", async () => {
     await using cluster = testCluster();
     const leaf = cluster.workflow("leaf", (run) => run.waitFor("never"));

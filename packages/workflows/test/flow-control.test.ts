@@ -1,6 +1,7 @@
 import { testCluster } from "@synod/client/testing";
 import { defineMachine } from "@synod/machines";
 import { describe, expect, test } from "vitest";
+import { z } from "zod";
 
 const quiet = { onError: (): void => undefined };
 const one = { concurrency: { key: "acme", max: 1 } };
@@ -180,6 +181,40 @@ describe("steps", () => {
     expect(most).toBe(2);
   });
 
+  test("that have lost a race are aborted before their run gives up their permit", async () => {
+    await using cluster = testCluster();
+    let wasUnderWay: Promise<boolean> | undefined;
+    const slow = (id: string, signal: AbortSignal) => {
+      signal.addEventListener("abort", () => (wasUnderWay = runs.signal(id, "probe")));
+      return new Promise(() => undefined);
+    };
+    const runs = cluster.workflow("runs", (run) =>
+      Promise.race([run.step("slow", ({ signal }) => slow(run.id, signal), one), run.sleep(1000)]),
+    );
+    await runs.start();
+    await cluster.advance(1000);
+    expect(await wasUnderWay).toBe(true);
+  });
+
+  test("need another permit of their rate after a takeover, if their instance has not said that they began", async () => {
+    await using cluster = testCluster();
+    const times: number[] = [];
+    const begin = cluster.now;
+    const rate = { key: "ocr", max: 1, perMs: 1000 };
+    const define = (perform: () => unknown) =>
+      cluster.workflow(
+        "runs",
+        (run) => run.step("read", () => (times.push(cluster.now - begin), perform()), { rate }),
+        quiet,
+      );
+    const first = define(() => first.close({ deadlineMs: 0 }).then(() => new Promise(() => undefined)));
+    await first.start();
+    await cluster.advance(0);
+    define(() => undefined);
+    await cluster.advance(2000);
+    expect(times).toEqual([0, 1000]);
+  });
+
   test.each(["cancelled", "failed", "paused"] as const)("of a %s run keep nobody waiting", async (state) => {
     await using cluster = testCluster();
     const work = gates();
@@ -271,6 +306,21 @@ describe("runs", () => {
     for (const id of "abcde") work.end(id);
     await cluster.advance(1);
     expect(await runs.counts()).toMatchObject({ completed: 5 });
+  });
+
+  test("that were paused before they began keep their rate after the deploy", async () => {
+    await using cluster = testCluster();
+    const times: number[] = [];
+    const old = cluster.workflow("runs", () => undefined, { input: z.number(), ...quiet });
+    for (const id of "abc")
+      await cluster.workflow("runs").start("text", { id, rate: { key: "starts", max: 1, perMs: 1000 } });
+    await cluster.advance(4000);
+    expect(await old.counts()).toMatchObject({ paused: 3 });
+    await old.close();
+    const begin = cluster.now;
+    cluster.workflow("runs", (run) => run.step("first", () => void times.push(cluster.now - begin)));
+    await cluster.advance(3000);
+    expect(times).toEqual([0, 1000, 2000]);
   });
 
   test("a failed one gives its permit back, and waits for it again after a retry", async () => {

@@ -81,6 +81,22 @@ describe("events", () => {
     ]);
   });
 
+  test("of a step that returns at a cancel are kept with its result", async () => {
+    await using cluster = testCluster();
+    const gate = Promise.withResolvers<void>();
+    const chat = cluster.workflow("chat", async (run) => {
+      await run.step("answer", ({ emit }) => gate.promise.then(() => void emit("last")));
+      await run.waitFor("never");
+    });
+    const { id } = await chat.start();
+    await cluster.advance(0);
+    const cancelling = chat.cancel(id);
+    gate.resolve();
+    await cancelling;
+    expect(await Array.fromAsync(chat.events(id), ({ value }) => value)).toEqual(["last"]);
+    expect(await chat.get(id)).toMatchObject({ state: "cancelled", steps: [{ name: "answer" }, { kind: "cancel" }] });
+  });
+
   test("go with their run, as its tags do", async () => {
     await using cluster = testCluster();
     const chat = cluster.workflow(
