@@ -7,7 +7,7 @@ export const jobLimits = {
   /** Characters of the error that a dead letter keeps. */
   errorLength: 500,
   dataBytes: 512 * 1024,
-  /** Characters of what continues a trace. */
+  /** Characters of the trace id, span id and flags that a job or run stores. */
   traceLength: 64,
   /** Queues that have jobs. */
   queues: 10_000,

@@ -58,7 +58,7 @@ export type LimiterTables = TablesOf<typeof limiterTables>;
 /** The machine that runs the command. It must have the commands `refill` and `grant`, which call those of its limiters. */
 export interface TicketHolder {
   readonly machine: string;
-  /** Lets `change` mark the ticket, and then goes on with what has waited. */
+  /** Opens the job, run or step, and passes its ticket to `change`. Then that asks for its next permit, or becomes ready. */
   readonly resume: (name: TicketName, change: (ticket: Ticket) => void) => void;
 }
 

@@ -38,6 +38,7 @@ export const readScripts: readonly Script[] = [
       text: "Proposer 2 still waits for the votes on V in slot 2. The read must wait for that slot, too.",
     },
     harm: "a read is stale",
-    lesson: "Proposer 2 does lead. But it answered before it had caught up with what its predecessor had chosen.",
+    lesson:
+      "Proposer 2 is the true leader. But it answered the read before it had learned V, which was chosen under proposer 1.",
   },
 ];

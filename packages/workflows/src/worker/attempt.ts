@@ -25,7 +25,7 @@ export interface Attempt {
   readonly abort: (reason: unknown) => void;
   /** Fires its signal for a cancel. A result still counts, because the clean-up may need it. `ended` is called only for that. */
   readonly interrupt: (reason: unknown) => void;
-  /** Fires its signal for `until`. The step then ends with what its function returns in time, or without a result. */
+  /** Aborts the attempt for `until`. If its function returns within `returnMs`, that is the step's result; otherwise the step has none. */
   readonly stop: (until: string) => void;
   /** Ends when its function has returned. */
   readonly returned: Wait;
