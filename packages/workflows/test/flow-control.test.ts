@@ -185,7 +185,7 @@ describe("steps", () => {
     await using cluster = testCluster();
     let wasUnderWay: Promise<boolean> | undefined;
     const slow = (id: string, signal: AbortSignal) => {
-      signal.addEventListener("abort", () => (wasUnderWay = runs.signal(id, "probe")));
+      signal.addEventListener("abort", () => void (wasUnderWay = runs.signal(id, "probe")));
       return new Promise(() => undefined);
     };
     const runs = cluster.workflow("runs", (run) =>
